@@ -6,7 +6,7 @@
 import type { Command } from '@oclif/core/command';
 import { secretsOfRun, valuedConnectionFlags } from './cli/access/connection.ts';
 import { BareCommand } from './cli/base-command.ts';
-import type { Dialect } from './cli/dialects/dialect.ts';
+import type { CliDialect } from './cli/dialects/dialect.ts';
 import { isRedisCli, type Translation, translateRedisCli } from './cli/dialects/redis-cli.ts';
 import { translateRedisTrib } from './cli/dialects/redis-trib.ts';
 import { failureOf, reportFailure } from './cli/endings/report-error.ts';
@@ -64,7 +64,7 @@ function reportCrashes(words: readonly string[]): void {
 async function runCommand(
   argv: readonly string[],
   root: string,
-  dialect: Dialect | undefined,
+  dialect: CliDialect | undefined,
 ): Promise<void> {
   const end = argv.indexOf('--');
   const words = end < 0 ? argv : argv.slice(0, end);

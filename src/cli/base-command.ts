@@ -18,7 +18,7 @@ import {
 import { approvesAll } from './access/environment.ts';
 import { withMissingHost } from './access/missing-host.ts';
 import { clusterIn, clusterOf, type NamedCluster, noCluster } from './access/seeds.ts';
-import type { Dialect } from './dialects/dialect.ts';
+import type { CliDialect } from './dialects/dialect.ts';
 import { failureOf, reportFailure } from './endings/report-error.ts';
 import {
   type FlagsOf,
@@ -58,7 +58,7 @@ function modeOf({ json, events }: SessionFlags): OutputMode {
 export abstract class BareCommand extends Command {
   declare static group?: HelpGroup;
   /** Set by main.ts if the command line was one for redis-cli. */
-  declare static dialect: Dialect | undefined;
+  declare static dialect: CliDialect | undefined;
   protected readonly dialect = BareCommand.dialect;
   #sides: Sides | undefined;
   #typedLine: Sides['typedLine'];

@@ -7,7 +7,7 @@ import { systemClock } from '../core/clock.ts';
 import { escapeJsonControls } from '../core/escape.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
 import type { Access } from './access/connection.ts';
-import type { Dialect } from './dialects/dialect.ts';
+import type { CliDialect } from './dialects/dialect.ts';
 import { areStreamsJoined, documentText, writeError } from './process/standard-streams.ts';
 import type { CommandLog } from './verbose/command-log.ts';
 import { ShownNames } from './views/shown-names.ts';
@@ -36,7 +36,7 @@ export interface Session extends Access {
   /** Only on a terminal. */
   readonly names?: ShownNames | undefined;
   /** Only with --cluster. */
-  readonly dialect?: Dialect | undefined;
+  readonly dialect?: CliDialect | undefined;
   /** Escapes control characters, except the colours of `paint`. */
   write(text: string): void;
   /** For what scripts get from a pipe byte for byte: the replies of `trib call`, and text that is escaped already. */
@@ -69,7 +69,7 @@ export function processSession(
     commandLog,
   }: Pick<Session, 'mode' | 'isQuiet' | 'commandLog'> & { readonly colour: boolean },
   access: Access,
-  dialect?: Dialect,
+  dialect?: CliDialect,
 ): Session {
   const { stdout, env } = process;
   // Some CI systems and containers report 0 columns. A spinner would fill their logs.

@@ -13,13 +13,13 @@ import { Lock } from '../context/jobs/lock.ts';
 import { RulesInTransit } from '../context/rules-in-transit.ts';
 import { sumOf } from '../core/collections.ts';
 import type { MoveContext } from '../move/context.ts';
-import type { Evidence } from '../move/journal/evidence.ts';
-import { holdingsOf } from '../move/journal/holdings.ts';
+import { inventoriesOf } from '../move/journal/inventories.ts';
+import type { Journal } from '../move/journal/journal.ts';
 import { type LossListener, reportedLosses } from '../move/journal/losses.ts';
-import { beginEvidence } from '../move/journal/open.ts';
+import { beginJournal } from '../move/journal/open.ts';
 import { CopyBudget } from '../move/migrate/copy-budget.ts';
 import { leftoverWarnings } from '../move/migrate/leftovers.ts';
-import { type EarlierRuns, type Inherited, inheritEvidence } from '../move/recovery/earlier-runs.ts';
+import { type EarlierRuns, type Inherited, inheritJournal } from '../move/recovery/earlier-runs.ts';
 import { reviewElections } from '../move/recovery/review.ts';
 import { UnsavedMasters } from '../move/recovery/unsaved-masters.ts';
 import { operationTraits } from '../plan/operation-traits.ts';
@@ -77,7 +77,7 @@ interface Approval {
 interface Run extends Approval {
   readonly plan: Plan;
   readonly context: RunContext;
-  readonly evidence: Evidence;
+  readonly journal: Journal;
   readonly unsavedMasters: UnsavedMasters;
   readonly lock: Lock;
   readonly guards: Guards;
@@ -104,7 +104,7 @@ export async function* runApproved(
     const inherited = yield* openJournal(run, present.topology);
     const staying = await sampleStayingKeys(present, context);
     const stalls = yield* executeSteps(run, present);
-    if (tally.isComplete) run.evidence.folder?.forget(inherited.superseded);
+    if (tally.isComplete) run.journal.folder?.forget(inherited.superseded);
     if (!leavesReportToSequel(run, inherited)) yield* account(run, present, staying, stalls);
     return tally.finished(tally.isComplete ? 'done' : 'interrupted');
   } finally {
@@ -124,13 +124,13 @@ export async function* savePlan(plan: Plan, context: Context): AsyncGenerator<Tr
 
 function beginRun(approval: Approval, context: RunContext): Run {
   const { plan } = approval.facts;
-  const evidence = beginEvidence(plan, context);
+  const journal = beginJournal(plan, context);
   return {
     ...approval,
     plan,
     context,
-    evidence,
-    unsavedMasters: new UnsavedMasters(plan, evidence, context),
+    journal,
+    unsavedMasters: new UnsavedMasters(plan, journal, context),
     lock: new Lock(plan, approval.topology, context),
     guards: guardsOf(approval.facts, context),
     isReported: false,
@@ -190,20 +190,20 @@ async function* checkAgain(run: Run): AsyncGenerator<TribEvent, Facts> {
 
 /** Takes over what earlier runs have left, and records the state against which a later restart is judged. */
 async function* openJournal(
-  { plan, evidence, unsavedMasters, context }: Run,
+  { plan, journal, unsavedMasters, context }: Run,
   topology: Topology,
 ): AsyncGenerator<TribEvent, Inherited> {
   yield* unsavedMasters.inherit(topology);
-  const inherited = await inheritEvidence(evidence, plan, topology, context);
+  const inherited = await inheritJournal(journal, plan, topology, context);
   context.pool.directory.restarted.clear();
-  reviewElections(evidence, topology);
-  evidence.beginHoldings(holdingsOf(plan.steps, topology));
+  reviewElections(journal, topology);
+  journal.beginInventories(inventoriesOf(plan.steps, topology));
   return inherited;
 }
 
 /** A step that fails leaves its error in the tally, because the keys are counted before it is thrown. */
 async function* executeSteps(run: Run, present: Facts): AsyncGenerator<TribEvent, Stalls> {
-  const { plan, approved, lock, tally, evidence, context } = run;
+  const { plan, approved, lock, tally, journal, context } = run;
   const running = contextOfSteps(run, present);
   const volatileIds = present.flows
     .filter(({ step, target }) => step.kind === 'move-slots' && !hasAppendOnlyFile(target.info))
@@ -211,12 +211,12 @@ async function* executeSteps(run: Run, present: Facts): AsyncGenerator<TribEvent
   const stalls = new Stalls({ plan, topology: present.topology, approved, lock, tally }, running);
   tally.failure = await stalls.execute((rest, own) => execute(rest, own, volatileIds, context.seenFailovers));
   yield* unsettledRules(running.rulesInTransit?.pending ?? [], plan).map(warning);
-  if (!tally.isComplete) yield* leftoverWarnings(evidence);
+  if (!tally.isComplete) yield* leftoverWarnings(journal);
   return stalls;
 }
 
 function contextOfSteps(run: Run, present: Facts): Omit<MoveContext, 'failovers'> {
-  const { plan, guards, evidence, context } = run;
+  const { plan, guards, journal, context } = run;
   const { topology } = present;
   return {
     ...context,
@@ -228,7 +228,7 @@ function contextOfSteps(run: Run, present: Facts): Omit<MoveContext, 'failovers'
     plan,
     moveOptions: plan.options,
     guards,
-    evidence,
+    journal,
     restarts: restartsOf(plan, topology, run.inspector),
     orphans: orphansIn(topology),
     received: SlotSet.fromRanges([
@@ -242,8 +242,8 @@ function contextOfSteps(run: Run, present: Facts): Omit<MoveContext, 'failovers'
 }
 
 /** This plan has only recovered from earlier runs, and the one that follows reports their losses. */
-function leavesReportToSequel({ context, tally, evidence }: Run, { left }: Inherited): boolean {
-  const hasLosses = evidence.damage.length + evidence.reported.length > 0;
+function leavesReportToSequel({ context, tally, journal }: Run, { left }: Inherited): boolean {
+  const hasLosses = journal.damage.length + journal.reported.length > 0;
   return context.hasSequel === true && left.length > 0 && tally.isComplete && hasLosses;
 }
 
@@ -254,10 +254,10 @@ async function* account(
   staying: StayingKeys,
   stalls: Stalls,
 ): AsyncGenerator<TribEvent, void> {
-  const { plan, tally, guards, evidence, context } = run;
-  const { reported } = evidence;
-  yield* await noteRestarts(plan, present.topology, evidence, context.pool);
-  const records = { tally, guards, staying, evidence };
+  const { plan, tally, guards, journal, context } = run;
+  const { reported } = journal;
+  yield* await noteRestarts(plan, present.topology, journal, context.pool);
+  const records = { tally, guards, staying, journal };
   const losses = yield* stalls.read(() => accountForKeys(present, records, context.pool));
   const failure = withLosses(tally.failure, losses);
   run.isReported = true;
@@ -270,14 +270,14 @@ async function* account(
  * Ends the run however it went. The journal, and the records of targets that have not saved, stay for as long
  * as a later run needs them: until the whole move is done and the operator has been told of its losses.
  */
-function release({ tally, unsavedMasters, evidence, guards, lock, context, isReported }: Run): void {
+function release({ tally, unsavedMasters, journal, guards, lock, context, isReported }: Run): void {
   // If this plan has only closed open slots, the run that moves the rest has to repeat the verdict.
   const isPlanDone = tally.isComplete && context.leavesRest !== true;
   // Such a repair has nothing to pass on if it has inherited no journal and no record from an earlier run.
   const isOver = isPlanDone || (tally.isComplete && !context.left?.length && !unsavedMasters.hasEarlier);
   if (isReported && isOver && !context.signal.aborted) unsavedMasters.remove();
   else unsavedMasters.leave({ isReported });
-  evidence.close({ isReported, isPlanDone });
+  journal.close({ isReported, isPlanDone });
   guards.close();
   lock.release();
 }

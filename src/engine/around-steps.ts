@@ -10,7 +10,7 @@ import { advice } from '../core/advice.ts';
 import { TribError } from '../core/errors.ts';
 import { leaveHandOvers } from '../move/atomic/hand-overs.ts';
 import type { MoveContext } from '../move/context.ts';
-import { markLeftAlone } from '../move/journal/holdings.ts';
+import { markLeftAlone } from '../move/journal/inventories.ts';
 import { recordTransfers } from '../move/recovery/old-copies.ts';
 import {
   reviewMasters,
@@ -87,7 +87,7 @@ export async function afterFailure(
   refuseExpired(context);
   // The counters of the returned master are dropped before the reviews, because they no longer cover the
   // move.
-  if (error instanceof FailoverUndone) context.evidence.dropStatistics(error.winner.id);
+  if (error instanceof FailoverUndone) context.journal.dropStatistics(error.winner.id);
   // The cluster may need its barred replicas now, and the reviews can take long.
   await changed.setBack(context);
   // The review comes first, so that only the migrations that it cannot judge are left in doubt.
@@ -104,7 +104,7 @@ async function reviewKeysAtOnce(context: Running): Promise<void> {
   await reviewTargets({ ...context, joinTimeoutMs: 0 })
     .then(() => reviewMasters(context))
     // The next run compares with these counters, so they are read after this run's last command.
-    .then(() => recordTransfers(context.evidence, quickPool))
+    .then(() => recordTransfers(context.journal, quickPool))
     .catch(ifFailed(undefined))
     .finally(() => quickPool.close());
 }

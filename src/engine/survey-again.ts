@@ -17,7 +17,7 @@ import { Conflict } from '../context/jobs/conflict.ts';
 import { advice } from '../core/advice.ts';
 import { counted } from '../core/counted.ts';
 import { TribError } from '../core/errors.ts';
-import { holdingsOf } from '../move/journal/holdings.ts';
+import { inventoriesOf } from '../move/journal/inventories.ts';
 import { changesBetween, whyNotAsApproved } from '../plan/changes.ts';
 import { withMissedClaims } from '../plan/missed-claims.ts';
 import { operationTraits } from '../plan/operation-traits.ts';
@@ -77,15 +77,17 @@ export async function surveyMembers(
 
 /** The account starts from the present cluster, so it would hide what such a restart has cost. A repair is what follows a loss. */
 function emptiedMasters({ operation, steps }: Plan, approved: Topology, now: Topology): string[] {
-  return (operationTraits[operation].followsLosses ? [] : holdingsOf(steps, approved)).flatMap((before) => {
-    const { role, view } = nodeById(now, before.id) ?? {};
-    return role === 'master' &&
-      view !== undefined &&
-      hasRestarted(before, view) &&
-      view.keyCount < before.keys
-      ? `${nameOfRef(before)} has ${counted(view.keyCount, 'key')}, and had ${before.keys} before. Its replicas may still have the others: see ${advice`trib check ${nameOfRef(before)}`}.`
-      : [];
-  });
+  return (operationTraits[operation].followsLosses ? [] : inventoriesOf(steps, approved)).flatMap(
+    (before) => {
+      const { role, view } = nodeById(now, before.id) ?? {};
+      return role === 'master' &&
+        view !== undefined &&
+        hasRestarted(before, view) &&
+        view.keyCount < before.keys
+        ? `${nameOfRef(before)} has ${counted(view.keyCount, 'key')}, and had ${before.keys} before. Its replicas may still have the others: see ${advice`trib check ${nameOfRef(before)}`}.`
+        : [];
+    },
+  );
 }
 
 /** Queries each node at its known address, since nodes that are to join do not know the others yet. */

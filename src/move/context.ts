@@ -1,10 +1,10 @@
 /** Defines what a move gets from the plan that runs it. */
 import type { StepContext } from '../context/context.ts';
-import type { Evidence } from './journal/evidence.ts';
+import type { Journal } from './journal/journal.ts';
 import type { CopyBudget } from './migrate/copy-budget.ts';
 
 export interface MoveContext extends StepContext {
-  readonly evidence: Evidence;
+  readonly journal: Journal;
   /** Set if some moves of the plan keep copies of their keys. */
   readonly copyBudget?: CopyBudget | undefined;
   /** Gives restarted nodes the temporary settings of the plan again. */

@@ -89,7 +89,7 @@ export class Driver<Slot extends MovingSlot = MovingSlot> {
 
   /** False if the slot has had no key, so that the replicas of the target need not be waited for. */
   protected hasKeys({ slot }: Slot): boolean {
-    return Boolean(this.context.evidence.get(slot)?.keys);
+    return Boolean(this.context.journal.get(slot)?.keys);
   }
 
   protected async perform(action: Action, batch: readonly Slot[], slots: readonly number[]): Promise<void> {

@@ -27,7 +27,7 @@ export class MoveProgress {
       this.#returns > 0 &&
       isMove &&
       !this.#moved.has(event.slot) &&
-      this.#context.evidence.damage.length === 0
+      this.#context.journal.damage.length === 0
     )
       this.#returns = 0;
     if (event.type === 'slot-moved') {
@@ -46,7 +46,7 @@ export class MoveProgress {
   noteFailure(): void {
     this.#hasFailed = true;
     for (const slot of this.#unreported.keys())
-      this.#unreported.set(slot, this.#context.evidence.get(slot)?.keys ?? 0);
+      this.#unreported.set(slot, this.#context.journal.get(slot)?.keys ?? 0);
   }
 
   /** Counts a master that has disconnected and returned. Returns how often that has happened since the last progress. */

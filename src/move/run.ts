@@ -108,7 +108,7 @@ async function moveBetween(
   });
   try {
     await context.renewSettings?.();
-    const handOvers = context.evidence.handOvers.filter(({ target }) => target.id === step.target.id);
+    const handOvers = context.journal.handOvers.filter(({ target }) => target.id === step.target.id);
     await reviewMigrations(context, { handOvers });
     const states = unfinishedSlots(step, views);
     progress.expect(states.keys());

@@ -27,9 +27,9 @@ export class MoveStopped extends TribError {}
 export function refuseToEmptyAfterLoss(
   { source }: MoveSlots,
   views: Views,
-  { evidence, plan }: MoveContext,
+  { journal, plan }: MoveContext,
 ): void {
-  if (evidence.damage.length === 0) return;
+  if (journal.damage.length === 0) return;
   const planned = stepsOf(plan.steps, 'move-slots').flatMap(({ slots }) => slots);
   const owned = SlotSet.fromRanges(ownLineOf(views.source)?.slots ?? []);
   if (owned.within(planned).size < owned.size) return;

@@ -27,7 +27,7 @@ const familiesAtOnce = 100;
 export async function keepRules(step: KeepRules, context: StepContext): Promise<'done' | 'already'> {
   const { rulesInTransit: transit, emit, pace, signal } = context;
   const data = await openClusterOf(step.masters, context);
-  data.giveWay = (master, commands) => pace?.throttle.giveWay(master, signal, commands);
+  data.throttle = (master, commands) => pace?.throttle.wait(master, signal, commands);
   const ownerOf = (key: string): string => data.router.of(keySlot(key))?.id ?? '';
   const all = new Map([...step.rules, ...(transit?.pending ?? [])].map((rule) => [idOfRule(rule), rule]));
   // A rule that its present master has got may have been deleted on purpose since.

@@ -85,7 +85,7 @@ export async function rollBack(step: RollBack, context: MoveContext): Promise<Ou
       { client: holder, own: ofHolder, info: sourceInfo },
       { client: owner, own: ofOwner, info: targetInfo },
       unfinished,
-      context.evidence.journaled,
+      context.journal.journaled,
     ),
   );
   const slots = unfinished.filter((slot) => !doubtful.some((one) => one.slot === slot));
@@ -107,7 +107,7 @@ export async function rollBack(step: RollBack, context: MoveContext): Promise<Ou
   await warnOfOldCopies(ends, slots, context);
   await warnOfOldCopies({ source: owner, sourceInfo: targetInfo }, slots, context);
   await warnOfHiddenKeys({ owner, holder }, served, context);
-  const leftovers = new Leftovers(context.evidence);
+  const leftovers = new Leftovers(context.journal);
   for (const slot of slots) await leftovers.warnOfDeleted(slot, { holder, owner }, context);
   const log = await beginLog(ends, slots, context);
   const stopWatching = context.failovers.watch(step, [ofKeys, ofSlots], () => ends.lost.abort());
@@ -149,7 +149,7 @@ async function beginLog(
   slots: readonly number[],
   context: MoveContext,
 ): Promise<BatchLog> {
-  const { evidence } = context;
+  const { journal } = context;
   // An earlier attempt is judged before clients can create its lost keys anew.
   await reviewTargets(context, 'finished');
   const [begun, counts, onOwner] = await Promise.all([
@@ -158,17 +158,17 @@ async function beginLog(
     countKeysBySlot(ends.target, slots),
   ]);
   const attempt = { ...begun, isReturn: true };
-  evidence.record(
+  journal.record(
     attempt,
     Array.from(counts, ([slot, keys]) => ({ slot, keys })),
   );
   // The journal of the move, or an earlier attempt, knows more of what a restart of the holder costs.
-  if (!evidence.holdings.some(({ id, keys }) => id === ends.source.id && keys > 0)) {
+  if (!journal.inventories.some(({ id, keys }) => id === ends.source.id && keys > 0)) {
     const keys = sumOf([...counts.values(), ...onOwner.values()]);
-    const holding = { ...ends.step.source, ...readingOf(ends.sourceInfo), keys, slots: rangesOf(slots) };
-    evidence.setHoldings([{ ...holding, replicas: attempt.sourceReplicas, isReturn: true }]);
+    const inventory = { ...ends.step.source, ...readingOf(ends.sourceInfo), keys, slots: rangesOf(slots) };
+    journal.setInventories([{ ...inventory, replicas: attempt.sourceReplicas, isReturn: true }]);
   }
-  await evidence.sync();
+  await journal.sync();
   return new BatchLog(ends, attempt, context);
 }
 

@@ -85,20 +85,20 @@ async function whyDown(
   replica: string | undefined,
   context: MoveContext,
 ): Promise<string | undefined> {
-  const { pool, evidence } = context;
+  const { pool, journal } = context;
   const peer = peerOfLine(master);
   const address = formatAddress(pool.addressOf(peer));
   const name = replica === undefined ? `the target ${address}` : `its master ${address}`;
   if (master.flags.includes('fail')) return `the cluster has marked ${name} as failed`;
   const info = await pool.at(peer).info('default', answering).catch(ifSilent(undefined));
   if (info === undefined) return `${name} does not answer`;
-  if (replica === undefined && !evidence.isUnsaved(master.id)) return undefined;
+  if (replica === undefined && !journal.isUnsaved(master.id)) return undefined;
   await reviewMaster(master.id, info, context, true);
   const owned = SlotSet.fromRanges(master.slots);
   // A repair is what follows a loss.
   if (
     !operationTraits[context.plan.operation].followsLosses &&
-    evidence.damage.some(({ slots }) => owned.within(slots).size > 0)
+    journal.damage.some(({ slots }) => owned.within(slots).size > 0)
   )
     throw new TribError('failed', `${replica ?? 'The node'} keeps its data, because ${name} may lack keys.`);
   return undefined;

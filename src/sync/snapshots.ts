@@ -79,7 +79,7 @@ async function copyShard(shard: Shard, node: Peer, slots: SlotSet, parts: Snapsh
       const differs = (isReplica && isStream(key.object)) || (hasOwnExpiries && key.expireAtMs !== -1);
       (differs ? fromMaster : entries).push(key);
     }
-    if (!isReplica) await giveWay(keys, node, parts);
+    if (!isReplica) await throttle(keys, node, parts);
     await context.pace?.pass(entries.length, context.signal);
     await copier.copy([...fromMaster, ...(await copier.write(entries))]);
   }
@@ -87,7 +87,7 @@ async function copyShard(shard: Shard, node: Peer, slots: SlotSet, parts: Snapsh
 }
 
 /** The fork of a master writes its snapshot only as fast as trib reads it. */
-async function giveWay(
+async function throttle(
   keys: readonly RdbKey[],
   node: Peer,
   { source, context }: Snapshotting,
@@ -95,7 +95,7 @@ async function giveWay(
   const master = source.pool.at(node);
   const bytes = keys.reduce((sum, { object }) => sum + object.body.length, 0);
   master.occupancy.addMs(keys.length * cost.keyMs + bytes / cost.bytesPerMs);
-  await context.pace?.throttle.giveWay(master, context.signal);
+  await context.pace?.throttle.wait(master, context.signal);
 }
 
 /** Ends with undefined if the snapshot fails. */

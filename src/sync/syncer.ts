@@ -113,8 +113,8 @@ export class Syncer {
     if (step.readsStream) this.#feeds = new Feeds(ends.source, saved?.feeds ?? [], listener);
     else this.#onGap(SlotSet.fromRanges(allSlots), undefined);
     for (const data of [ends.source, ends.target])
-      data.giveWay = (master, commands) =>
-        this.isUrgent ? undefined : context.pace?.throttle.giveWay(master, context.signal, commands);
+      data.throttle = (master, commands) =>
+        this.isUrgent ? undefined : context.pace?.throttle.wait(master, context.signal, commands);
   }
 
   get cutover(): Progress['cutover'] {

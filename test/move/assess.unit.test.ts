@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { ClientPool } from '../../src/client/pool.ts';
-import { Evidence } from '../../src/move/journal/evidence.ts';
-import type { HandOver, Holding, MoveAttempt } from '../../src/move/journal/records.ts';
+import { Journal } from '../../src/move/journal/journal.ts';
+import type { HandOver, MasterInventory, MoveAttempt } from '../../src/move/journal/records.ts';
 import { assess } from '../../src/move/verdict/assess.ts';
 import { KeyFates } from '../../src/move/verdict/key-fates.ts';
 import type { Observation, OfMaster } from '../../src/move/verdict/observation.ts';
@@ -18,7 +18,7 @@ const [source, replica, target] = [node('a'), node('b'), node('c')];
 const reading = { runId: 'run', replicationId: 'stream', offset: 100 };
 
 function rulingOn(seen: Observation): string {
-  const { verdicts, next } = assess(new Evidence(), seen);
+  const { verdicts, next } = assess(new Journal(), seen);
   return [...verdicts.map(({ is, cause, keys }) => `${is} ${cause} ${keys}`), next].join(', ');
 }
 
@@ -35,7 +35,7 @@ it.each<[string, Partial<OfMaster>, string]>([
     'unknown master-restarted 0, go on',
   ],
 ])('assesses a restarted master that %s', (_, given, ruling) => {
-  const before: Holding = { ...source, ...reading, keys: 10, slots, replicas: [] };
+  const before: MasterInventory = { ...source, ...reading, keys: 10, slots, replicas: [] };
   const usual = { before, slots, found: 6, hasAppendOnlyFile: false, isUnsaved: false };
   expect(rulingOn({ of: 'master', change: { is: 'restarted without history' }, ...usual, ...given })).toBe(
     ruling,

@@ -21,7 +21,7 @@ describe('One budget serves the whole run', () => {
     const attempts = sizes.map(
       (_, index) => ({ id: String(index), target: { id: 'target' } }) as MoveAttempt,
     );
-    const evidence = {
+    const journal = {
       copyingAttempts: attempts,
       isOnDisk: () => isOnDisk,
       batchBytesOf: (some: MoveAttempt[]) => some.reduce((sum, { id }) => sum + (sizes[Number(id)] ?? 0), 0),
@@ -29,7 +29,7 @@ describe('One budget serves the whole run', () => {
     const budget = new CopyBudget({ slots: new SlotSet(), diskBytes: 1000 });
     const recordings = attempts.map((attempt) => ({ attempt, slots: new Map() }));
     for (const recording of recordings) budget.begin(recording);
-    const [last, context] = [attempts.at(-1) as MoveAttempt, { evidence } as unknown as MoveContext];
+    const [last, context] = [attempts.at(-1) as MoveAttempt, { journal } as unknown as MoveContext];
     return { budget, recordings, last, context };
   }
 

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { DeletionTime } from '../../src/move/atomic/deletion-time.ts';
-import { type Dialect, dialects } from '../../src/move/atomic/dialects.ts';
+import { type AtomicDialect, dialects } from '../../src/move/atomic/dialects.ts';
 import { Portions } from '../../src/move/atomic/portions.ts';
 import type { Ends } from '../../src/move/ends.ts';
 import { bulkArray } from '../../src/protocol/resp/encode.ts';
@@ -49,7 +49,7 @@ it('Redis deletes in the background, so its portions have one gigabyte, however 
     `redis_version:8.8.0\nused_memory_dataset:${10 * 2 ** 30}\ndb0:keys=${100 * 2 ** 20}`,
   );
   const keys = new Map([0, 1, 2, 3, 4, 5].map((slot) => [slot, slot * 1_000_000]));
-  const redis = dialects.find(({ brand }) => brand === 'redis') as Dialect;
+  const redis = dialects.find(({ brand }) => brand === 'redis') as AtomicDialect;
   const portions = await Portions.of(redis, { sourceInfo } as Ends, keys);
   expect(portions.next(keys.keys(), 1)).toEqual([0, 1, 2, 3, 4]);
 });
@@ -61,7 +61,7 @@ async function portionsOf(keysBySlot: readonly number[], version = '9.1.0'): Pro
   const { client } = await serve('7.2.4', fields, {
     'CONFIG GET': bulkArray(['cluster-node-timeout', '15000']),
   });
-  const valkey = dialects.find(({ brand }) => brand === 'valkey') as Dialect;
+  const valkey = dialects.find(({ brand }) => brand === 'valkey') as AtomicDialect;
   const ends = { source: client, sourceInfo: await client.info() } as Ends;
   return Portions.of(valkey, ends, new Map(keysBySlot.entries()));
 }

@@ -5,7 +5,7 @@ import { judgeKeys, type Sighting, Survivors } from '../../src/move/verdict/judg
 
 const keys = ['a', 'b', 'c'].map((name) => ({ name: Buffer.from(name) }));
 const sighting: Sighting = {
-  batch: { legId: 'leg', slot: 0, database: 0, position: 0, keys, isSent: true },
+  batch: { attemptId: 'leg', slot: 0, database: 0, position: 0, keys, isSent: true },
   fate: 'unknown',
   found: ['absent', 'same', 'absent'],
   activity: { mayHaveRemoved: true, hasWrites: false, sinceFailure: 'nothing' },

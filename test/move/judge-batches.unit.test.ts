@@ -100,7 +100,7 @@ it('takes no key for a survivor that may be an old copy', () => {
 function sighting(found: Found[], given: Partial<Sighting> = {}, batch: Partial<Batch> = {}): Sighting {
   return {
     ...{ found, fate: 'unknown', activity: deleting, isServed: true, isOfFailedRun: true, isReloaded: false },
-    batch: { legId: 'a', slot: 1, database: 0, position: 0, keys: [], isSent: true, ...batch },
+    batch: { attemptId: 'a', slot: 1, database: 0, position: 0, keys: [], isSent: true, ...batch },
     ...given,
   };
 }
@@ -137,7 +137,7 @@ describe('a surviving key', () => {
   });
 
   it('acquits a batch of another connection only if that was answered before', () => {
-    const later = (begunMs: number) => sighting(['same'], {}, { legId: 'b', position: 5, begunMs });
+    const later = (begunMs: number) => sighting(['same'], {}, { attemptId: 'b', position: 5, begunMs });
     expect([fatesOf(absent, later(15)), fatesOf(absent, later(21))]).toEqual(['unknown', 'kept']);
   });
 

@@ -114,7 +114,7 @@ describe('moveSlots', () => {
     };
     const { context } = running();
     await moveSlots(stepOf(range(0, 5)), context);
-    expect(context.evidence.damage).toMatchObject(
+    expect(context.journal.damage).toMatchObject(
       keys === 0 ? [] : [{ keys, slots: [{ first: 3, last: 3 }] }],
     );
     fake.gossip();

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import type { ClientPool } from '../../src/client/pool.ts';
-import { Evidence } from '../../src/move/journal/evidence.ts';
+import { Journal } from '../../src/move/journal/journal.ts';
 import type { MoveAttempt } from '../../src/move/journal/records.ts';
 import { recordTransfers } from '../../src/move/recovery/old-copies.ts';
 
@@ -8,9 +8,9 @@ it('A run that stops leaves its unclaimed slots for the next one to check', asyn
   const target = { id: 'b', runId: 'run', replicationId: '', offset: 0 };
   const attempt = { id: 'one', source: { id: 'a' }, target, engine: 'migrate' } as MoveAttempt;
   const pool = { at: () => ({ callAllOrFail: async () => ['run_id:run'] }) } as unknown as ClientPool;
-  const evidence = new Evidence();
-  evidence.record(attempt, [{ slot: 7, keys: 3 }]);
-  evidence.recordUnclaimed([{ first: 7, last: 7 }]);
-  await recordTransfers(evidence, pool);
-  expect([...evidence.stateOf(attempt).unclaimed]).toEqual([7]);
+  const journal = new Journal();
+  journal.record(attempt, [{ slot: 7, keys: 3 }]);
+  journal.recordUnclaimed([{ first: 7, last: 7 }]);
+  await recordTransfers(journal, pool);
+  expect([...journal.stateOf(attempt).unclaimed]).toEqual([7]);
 });

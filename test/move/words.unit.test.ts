@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { Evidence } from '../../src/move/journal/evidence.ts';
+import { Journal } from '../../src/move/journal/journal.ts';
 import type { MoveAttempt } from '../../src/move/journal/records.ts';
 import { assess } from '../../src/move/verdict/assess.ts';
 import { KeyFates } from '../../src/move/verdict/key-fates.ts';
@@ -14,7 +14,7 @@ const attempt = {
 } as unknown as MoveAttempt;
 
 const messagesOf = (verdict: KeyFates): string[] =>
-  assess(new Evidence(), {
+  assess(new Journal(), {
     of: 'target',
     attempt,
     change: { is: 'promoted' },

@@ -56,7 +56,7 @@ it.each([undefined, 100])('One request of a new client shortens pauses (--max-lo
   const { pace, client, state, pauseMs } = await measured({ maxLoadPercent: percent });
   const nextBatch = async (): Promise<number> => {
     await delay(systemClock, 101);
-    await pace.throttle.giveWay(client, undefined);
+    await pace.throttle.wait(client, undefined);
     await delay(systemClock, 5);
     return pauseMs();
   };

@@ -2,7 +2,7 @@
 import type { Judge } from '../../cluster/findings/judge-findings.ts';
 import type { TribError } from '../../core/errors.ts';
 
-export interface Dialect {
+export interface CliDialect {
   /** Gives findings the severity that they have for the other program. */
   readonly judge: Judge;
   /** --cluster-yes was given. */

@@ -7,7 +7,7 @@ import { judgeBySlots } from '../../cluster/findings/judge-findings.ts';
 import { TribError } from '../../core/errors.ts';
 import { foreign, quotedInput } from '../../core/secrets.ts';
 import { type Endpoint, formatAddress, parseEndpoint } from '../../protocol/text/addresses.ts';
-import type { Dialect } from './dialect.ts';
+import type { CliDialect } from './dialect.ts';
 import { refusalOfRedisCli } from './redis-cli-refusals.ts';
 import {
   type ClusterCommand,
@@ -27,7 +27,7 @@ export interface Translation {
   readonly argv: readonly string[];
   /** Index of the argument to read from standard input. */
   readonly inputAt?: number;
-  readonly dialect?: Dialect;
+  readonly dialect?: CliDialect;
 }
 
 /** True if --cluster appears before any word that is not an option of redis-cli. */
@@ -69,7 +69,7 @@ class Reader {
   #wantsHelp = false;
   #database = 0;
   #delimiter: string | undefined;
-  #addressOrder: Dialect['addressOrder'];
+  #addressOrder: CliDialect['addressOrder'];
   /** -x reads the last argument from standard input, -X TAG the argument equal to TAG. */
   #input: 'last' | { readonly tag: string } | undefined;
 
@@ -95,7 +95,7 @@ class Reader {
     const tail = name === 'call' ? [first, '--', ...rest] : args.words;
     const head = [name, ...this.#flagWords(command)];
     const argv = [...head, ...tail];
-    const dialect: Dialect = {
+    const dialect: CliDialect = {
       judge: judgeBySlots,
       isApproved: this.#clusterFlags.has('yes'),
       delimiter: this.#delimiter,

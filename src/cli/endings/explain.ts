@@ -75,7 +75,7 @@ function afterRefusal({ code, reason, message, node, hint = '' }: TribError, run
       ? `Slots of the earlier run are still open, and clients can get errors until they are closed. This runs the rest of its plan with the present masters: ${resume}`
       : `To run the rest of the earlier plan with the present masters: ${resume}`;
   }
-  if (!record.hasEvidence) return [];
+  if (!record.hasJournal) return [];
   if (record.isOwnPlan) return howToResume(record);
   return advised.flat().includes('--roll-back') ? howToContinue(run, record.left) : [];
 }

@@ -8,7 +8,7 @@ import { escapeJsonControls } from '../../core/escape.ts';
 import { inBrief, nothingChanged } from '../../core/hint.ts';
 import { shortestSecret } from '../../core/secrets.ts';
 import { hintWithAccess, messageWithAccess, plainMessage, type Sides } from '../access/advised-access.ts';
-import type { Dialect } from '../dialects/dialect.ts';
+import type { CliDialect } from '../dialects/dialect.ts';
 import { areStreamsJoined, documentText, writeError } from '../process/standard-streams.ts';
 import type { OutputMode, Session } from '../session.ts';
 import { eventHead } from '../views/event-head.ts';
@@ -73,7 +73,7 @@ function fromUnknown(thrown: unknown, secrets: readonly string[], { state }: Det
 export async function reportFailure(
   failure: Failure,
   mode: OutputMode,
-  dialect?: Dialect,
+  dialect?: CliDialect,
   names?: Session['names'],
 ): Promise<void> {
   const { error, state } = failure;
@@ -111,7 +111,7 @@ export function writeFailureData(failure: Failure, mode: 'json' | 'events', exit
 }
 
 /** Prints the dialect's words for the failure, unless trib's message would repeat them in the same place. */
-function writeRefusal(error: TribError, dialect: Dialect): void {
+function writeRefusal(error: TribError, dialect: CliDialect): void {
   const refusal = dialect.refusalFor(error);
   if (refusal === undefined || (refusal.isOwn && areStreamsJoined())) return;
   if (refusal.stream === 'stdout') process.stdout.write(printable(`${refusal.text}\n`));

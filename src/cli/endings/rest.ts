@@ -7,7 +7,7 @@ import { compareTexts } from '../../core/compare-texts.ts';
 import { counted } from '../../core/counted.ts';
 import type { HintPart } from '../../core/hint.ts';
 import { nextCommands } from '../../core/next.ts';
-import { leavesEvidence } from '../../move/journal/open.ts';
+import { leavesJournal } from '../../move/journal/open.ts';
 import { hasTraits, operationTraits } from '../../plan/operation-traits.ts';
 import type { Step } from '../../plan/plan.ts';
 import { countMovedSlots } from '../../plan/slots-of-plan.ts';
@@ -112,5 +112,5 @@ function canResume(record: RunRecord, left: readonly Step[]): boolean {
   if (plan === undefined || left.length === 0) return false;
   if (left.some(isWorthResuming) || plan.operation === 'create') return true;
   // A resumed plan no longer has the moves that are done.
-  return (leavesEvidence(plan) || !record.isOwnPlan || record.isRepetition) && record.hasEvidence;
+  return (leavesJournal(plan) || !record.isOwnPlan || record.isRepetition) && record.hasJournal;
 }

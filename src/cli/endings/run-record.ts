@@ -44,7 +44,7 @@ export class RunRecord implements Circumstances {
   /** As it was last surveyed. */
   #cluster: Topology | undefined;
   /** A journal showed an unfinished move of this cluster when the plan was made. */
-  #hadEvidence = false;
+  #hadJournal = false;
   #began = false;
   #hasMoved = false;
   #finished: Finished | undefined;
@@ -60,7 +60,7 @@ export class RunRecord implements Circumstances {
     switch (event.type) {
       case 'planned':
         this.#plan = event.plan;
-        this.#hadEvidence ||= this.hasEvidence;
+        this.#hadJournal ||= this.hasJournal;
         this.#finishedSteps.clear();
         this.#topology = event.topology;
         this.#movedBefore = slotsAtTarget(event.plan, event.topology);
@@ -166,14 +166,14 @@ export class RunRecord implements Circumstances {
       : findProblems(cluster);
   }
 
-  get hasEvidence(): boolean {
-    return this.savedPlans.hasEvidenceOf(this.#cluster?.nodes ?? []);
+  get hasJournal(): boolean {
+    return this.savedPlans.hasJournalOf(this.#cluster?.nodes ?? []);
   }
 
   earlierMove(isOk: boolean): DataFacts['earlierMove'] {
-    if (this.hasEvidence) return 'unchecked';
+    if (this.hasJournal) return 'unchecked';
     const isJudge = !this.isOwnPlan || this.isRepetition || this.#traits?.finishesOtherPlans === true;
-    return this.#hadEvidence && isJudge && isOk ? 'checked' : undefined;
+    return this.#hadJournal && isJudge && isOk ? 'checked' : undefined;
   }
 
   /** Returns the addresses through which advised commands reach the cluster. */

@@ -63,7 +63,7 @@ export class EarlierRuns {
     if (event.type !== 'checked' || !event.findings.some(({ kind }) => kind === 'open-slots')) return event;
     const { topology } = event;
     // Otherwise the move has ended, and something else has opened its slots again.
-    if (!this.#savedPlans.hasEvidenceOf(topology.nodes)) return event;
+    if (!this.#savedPlans.hasJournalOf(topology.nodes)) return event;
     const planned = SlotSet.fromRanges(this.#movesOf(topology).flatMap((plan) => slotsOfPlan(plan).ranges()));
     const resume: Remedy = {
       action: 'run',
@@ -103,7 +103,7 @@ export class EarlierRuns {
   /** A cluster can look healthy although a move has lost keys, or has split a shard. */
   #ofMoves(): TribEvent[] {
     const topology = this.#seen.checked;
-    if (topology === undefined || !this.#savedPlans.hasEvidenceOf(topology.nodes)) return [];
+    if (topology === undefined || !this.#savedPlans.hasJournalOf(topology.nodes)) return [];
     const plans = this.#movesOf(topology);
     const splits = plans.flatMap((plan) => splitShardsOf(plan, topology));
     return [

@@ -2,7 +2,7 @@
 
 import { nodeById, type Topology, viewsOf } from '../../cluster/model/topology.ts';
 import { systemClock } from '../../core/clock.ts';
-import { leavesEvidence } from '../../move/journal/open.ts';
+import { leavesJournal } from '../../move/journal/open.ts';
 import { splitShardsOf } from '../../move/recovery/plan-shards.ts';
 import { withNewIds } from '../../plan/after-wipe.ts';
 import { nodesInPlan } from '../../plan/assess.ts';
@@ -90,7 +90,7 @@ function hasUnseenSteps({ operation, steps }: Plan): boolean {
 
 function areKeysChecked({ plan, topology, failed }: EarlierRun, savedPlans: SavedPlans): boolean {
   if (failed?.isOver) return true;
-  if (leavesEvidence(plan) && savedPlans.hasEvidenceOf(nodesInPlan(plan))) return false;
+  if (leavesJournal(plan) && savedPlans.hasJournalOf(nodesInPlan(plan))) return false;
   return topology === undefined || !savedPlans.hasRestartIn(plan, topology);
 }
 

@@ -17,10 +17,10 @@ import { folderOfTrib } from '../../core/home-folders.ts';
 import { makeFolder } from '../../core/make-folder.ts';
 import { startIdOf, stillRuns } from '../../core/platform/processes.ts';
 import { tryParseJson } from '../../core/schema.ts';
-import { EvidenceFolder, type LeftEvidence } from '../../move/journal/folder.ts';
+import { JournalFolder, type LeftJournal } from '../../move/journal/folder.ts';
 import { isOfPlan } from '../../move/journal/left.ts';
 import { lossOfDamage, lossSchema, type ReportedLoss } from '../../move/journal/losses.ts';
-import { leavesEvidence } from '../../move/journal/open.ts';
+import { leavesJournal } from '../../move/journal/open.ts';
 import { attemptsIn, damageIn, membersOf } from '../../move/journal/records.ts';
 import { UnsavedFolder } from '../../move/journal/unsaved.ts';
 import { withNewIds } from '../../plan/after-wipe.ts';
@@ -107,7 +107,7 @@ export class SavedPlans {
   async noteFailure(file: string, losses: readonly ReportedLoss[], isComplete: boolean): Promise<void> {
     const entry = readable(file);
     if (entry === undefined || !operationTraits[entry.plan.operation].takesUpEarlierPlan) return;
-    const isOver = losses.length > 0 && isComplete && !this.hasEvidenceOf(nodesInPlan(entry.plan));
+    const isOver = losses.length > 0 && isComplete && !this.hasJournalOf(nodesInPlan(entry.plan));
     await write({ ...entry, failed: { atMs: systemClock.nowMs(), losses, isOver } }).catch(expectSystemError);
   }
 
@@ -129,10 +129,10 @@ export class SavedPlans {
     return this.ended().find(({ plan }) => isDeepStrictEqual(plan.steps, steps))?.file;
   }
 
-  /** What has been reported of a plan. A repair and older versions leave that only in the evidence. */
+  /** What has been reported of a plan. A repair and older versions leave that only in the journal. */
   lossesOf({ plan, failed }: Unfinished): readonly ReportedLoss[] {
     if (failed?.losses.length) return failed.losses;
-    return this.#evidenceOf(nodesInPlan(plan))
+    return this.#journalsOf(nodesInPlan(plan))
       .filter((left) => isOfPlan(left, plan))
       .flatMap(({ records }) =>
         damageIn(records.slice(0, records.findLastIndex(({ type }) => type === 'reported') + 1)),
@@ -140,52 +140,50 @@ export class SavedPlans {
       .map(lossOfDamage);
   }
 
-  #evidenceOf(nodes: readonly { readonly id: string }[]): LeftEvidence[] {
-    return this.dir === undefined ? [] : new EvidenceFolder(this.dir).leftFor(nodes);
+  #journalsOf(nodes: readonly { readonly id: string }[]): LeftJournal[] {
+    return this.dir === undefined ? [] : new JournalFolder(this.dir).leftFor(nodes);
   }
 
   /** True if a move among these nodes has ended before its keys were accounted for. */
-  hasEvidenceOf(nodes: readonly { readonly id: string }[]): boolean {
-    return this.#evidenceOf(nodes).length > 0;
+  hasJournalOf(nodes: readonly { readonly id: string }[]): boolean {
+    return this.#journalsOf(nodes).length > 0;
   }
 
   /** True if a master of the plan had not saved when its run stopped, and has restarted since. */
   hasRestartIn(plan: Plan, topology: Topology): boolean {
     const ids = idsOf(nodesInPlan(plan));
     const all = this.dir === undefined ? [] : new UnsavedFolder(this.dir).read(systemClock.nowMs());
-    return all.some(({ holding: { id, runId } }) => {
+    return all.some(({ inventory: { id, runId } }) => {
       const { role, view } = nodeById(topology, id) ?? {};
       return ids.includes(id) && role === 'master' && hasRestarted({ runId }, view);
     });
   }
 
   /** Returns true if that has deleted copies of moved keys. */
-  forgetEvidenceOf(nodes: readonly { readonly id: string }[]): boolean {
+  forgetJournalOf(nodes: readonly { readonly id: string }[]): boolean {
     if (this.dir === undefined) return false;
-    const folder = new EvidenceFolder(this.dir);
+    const folder = new JournalFolder(this.dir);
     const left = folder.leftFor(nodes);
     folder.forget(left);
     new UnsavedFolder(this.dir).remove(nodes);
     return left.some(({ records }) => attemptsIn(records).some(({ engine }) => engine === 'durable'));
   }
 
-  /** A repair for each cluster that has the evidence of a move, but no plan that would use it. */
+  /** A repair for each cluster that has the journal of a move, but no plan that would use it. */
   movesWithoutPlan(): Unfinished[] {
-    const moves = this.unfinished().filter(({ plan }) => leavesEvidence(plan));
+    const moves = this.unfinished().filter(({ plan }) => leavesJournal(plan));
     const covered = new Set(moves.flatMap(({ plan }) => idsOf(nodesInPlan(plan))));
-    return (this.dir === undefined ? [] : new EvidenceFolder(this.dir).left()).flatMap(
-      ({ path, records }) => {
-        const attempts = attemptsIn(records);
-        const members = attempts.flatMap(membersOf);
-        if (attempts[0] === undefined || members.some(({ id }) => covered.has(id))) return [];
-        for (const { id } of members) covered.add(id);
-        return {
-          file: path,
-          plan: repairOf([attempts[0].source, ...members.slice(1)]),
-          begunMs: attempts[0].begunMs,
-        };
-      },
-    );
+    return (this.dir === undefined ? [] : new JournalFolder(this.dir).left()).flatMap(({ path, records }) => {
+      const attempts = attemptsIn(records);
+      const members = attempts.flatMap(membersOf);
+      if (attempts[0] === undefined || members.some(({ id }) => covered.has(id))) return [];
+      for (const { id } of members) covered.add(id);
+      return {
+        file: path,
+        plan: repairOf([attempts[0].source, ...members.slice(1)]),
+        begunMs: attempts[0].begunMs,
+      };
+    });
   }
 
   /** The same for each master that had not saved when a run stopped. Only its plan can judge it, so these are for `--forget`. */
@@ -197,10 +195,10 @@ export class SavedPlans {
     );
     return folder
       .read(systemClock.nowMs())
-      .filter(({ holding }) => !covered.has(holding.id))
-      .map(({ holding, atMs }) => ({
-        file: folder.pathOf(holding),
-        plan: repairOf([holding]),
+      .filter(({ inventory }) => !covered.has(inventory.id))
+      .map(({ inventory, atMs }) => ({
+        file: folder.pathOf(inventory),
+        plan: repairOf([inventory]),
         begunMs: atMs,
       }));
   }
@@ -299,7 +297,7 @@ export function firstToResume<Run extends Pick<Unfinished, 'plan'>>(
 ): Run | undefined {
   if (latestFirst.length > 1 && latestFirst.some(({ plan }) => plan.operation === 'delete-keys'))
     return undefined;
-  return latestFirst.find(({ plan }) => leavesEvidence(plan)) ?? latestFirst[0];
+  return latestFirst.find(({ plan }) => leavesJournal(plan)) ?? latestFirst[0];
 }
 
 /** Its steps only name the nodes. The run derives its own. */

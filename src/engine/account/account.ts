@@ -33,8 +33,8 @@ export async function* accountForKeys(
   records: Records,
   pool: ClientPool,
 ): AsyncGenerator<TribEvent, Harm> {
-  const { tally, guards, evidence } = records;
-  const { reported } = evidence;
+  const { tally, guards, journal } = records;
+  const { reported } = journal;
   for (const message of new Set(reported.map((one) => one.message)))
     yield warning(`An earlier run has reported this, and this one has not checked it again: ${message}`);
   const earlier = reported.length > 0 && {
@@ -45,8 +45,8 @@ export async function* accountForKeys(
     (flow) => isWritten(flow) || (flow.way === 'take-over' && tally.isComplete),
   );
   if (flows.length === 0) {
-    const { losses, ...found } = lossesIn(evidence.damage);
-    if (evidence.damage.length > 0 || earlier)
+    const { losses, ...found } = lossesIn(journal.damage);
+    if (journal.damage.length > 0 || earlier)
       yield { type: 'accounted', sent: 0, found: null, evicted: 0, leftOnSource: null, ...found, ...earlier };
     return { errors: losses, reason: reasonOf(losses, found.failures) };
   }
@@ -59,8 +59,8 @@ export async function* accountForKeys(
     const evictions = await findEvictions(flows, facts, guards, recount);
     const evicted = sumOf(evictions, ({ keys }) => keys);
     const damage = [
-      ...evidence.damage,
-      ...(tally.isComplete ? await doubtsAboutUnsaved(evidence, recount) : []),
+      ...journal.damage,
+      ...(tally.isComplete ? await doubtsAboutUnsaved(journal, recount) : []),
     ];
     // A sync copies again what a target has lost, and compares both sides itself.
     const { losses, prevented, ...found }: Losses =
@@ -73,10 +73,10 @@ export async function* accountForKeys(
     const { shortfall: _, ...numbers } = counts;
     const isSound =
       tally.failure === undefined && losses.length + evicted + reported.length === 0 && !('doubt' in found);
-    const unchecked = tally.isComplete ? [] : await findUnchecked(flows, evidence, recount, tally.failure);
+    const unchecked = tally.isComplete ? [] : await findUnchecked(flows, journal, recount, tally.failure);
     const onSource = await countSourceEvictions(flows, recount);
-    evidence.addUnjournaled(findUnjournaled(facts, evidence, tally));
-    const unjournaledSlots = evidence.unjournaled.ranges();
+    journal.addUnjournaled(findUnjournaled(facts, journal, tally));
+    const unjournaledSlots = journal.unjournaled.ranges();
     const failures = [...(found.failures ?? []), ...doubtsOfStop(tally.failure)];
     yield {
       type: 'accounted',

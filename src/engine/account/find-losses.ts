@@ -10,7 +10,7 @@ import { sumOf } from '../../core/collections.ts';
 import { counted } from '../../core/counted.ts';
 import { isCausedBy, TribError } from '../../core/errors.ts';
 import { orWithFlag } from '../../core/hint.ts';
-import type { Evidence } from '../../move/journal/evidence.ts';
+import type { Journal } from '../../move/journal/journal.ts';
 import type { Damage } from '../../move/journal/records.ts';
 import type { Account, FailureReport } from '../../plan/reports.ts';
 import { mayEvict } from '../../preflight/caches.ts';
@@ -34,7 +34,7 @@ export interface Records {
   readonly guards: Guards;
   readonly staying: StayingKeys;
   /** Also of the moves of earlier runs that this one has continued. */
-  readonly evidence: Evidence;
+  readonly journal: Journal;
 }
 
 export function reportOf({ is, cause, slots, keys, checked }: Damage): FailureReport {

@@ -9,7 +9,7 @@ import { filterAsync, sumOf } from '../../core/collections.ts';
 import { counted } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
 import { unavoidable } from '../../core/unavoidable.ts';
-import type { Evidence } from '../../move/journal/evidence.ts';
+import type { Journal } from '../../move/journal/journal.ts';
 import type { Damage } from '../../move/journal/records.ts';
 import { assess } from '../../move/verdict/assess.ts';
 import { restartOfUnsaved } from '../../move/verdict/observe-master.ts';
@@ -34,10 +34,10 @@ const answerWithinMs = 2000;
 export async function noteRestarts(
   plan: Plan,
   before: Topology,
-  evidence: Evidence,
+  journal: Journal,
   pool: ClientPool,
 ): Promise<TribEvent[]> {
-  const examined = [...evidence.restartedIds, ...idsOf(evidence.holdings.filter(({ keys }) => keys > 0))];
+  const examined = [...journal.restartedIds, ...idsOf(journal.inventories.filter(({ keys }) => keys > 0))];
   const others = distinctNodes([...before.nodes.map(refTo), ...nodesInPlan(plan)]).filter(
     ({ id }) =>
       pool.directory.restarted.has(id) && !examined.includes(id) && nodeById(before, id)?.role !== 'replica',
@@ -49,7 +49,7 @@ export async function noteRestarts(
       return (own?.slots.length ?? 0) > 0;
     },
   );
-  return [...evidence.restartedUnharmed, ...serving].map(restartNote);
+  return [...journal.restartedUnharmed, ...serving].map(restartNote);
 }
 
 /** For a plan that is complete. A source that has restarted from a snapshot has old copies. */
@@ -70,8 +70,8 @@ export async function warnOfRestartedSources(flows: readonly Flow[], recount: Re
 }
 
 /** For the masters that have keys of the plan in none of their files. Call it after the count, so that it covers that time too. */
-export async function doubtsAboutUnsaved(evidence: Evidence, recount: Recount): Promise<Damage[]> {
-  const doubts = evidence.unsaved.map(async (master): Promise<Damage[]> => {
+export async function doubtsAboutUnsaved(journal: Journal, recount: Recount): Promise<Damage[]> {
+  const doubts = journal.unsaved.map(async (master): Promise<Damage[]> => {
     const info = await askInfo(recount.pool.at(master), answerWithinMs);
     if (info !== undefined && (!hasRestarted(master, info) || info.get('role') === 'slave')) return [];
     const topology = await recount.topology();
@@ -87,7 +87,7 @@ export async function doubtsAboutUnsaved(evidence: Evidence, recount: Recount): 
             master,
           }),
         ]
-      : assess(evidence, restartOfUnsaved(master, info, infoKeyCount(info))).verdicts.map(inWords);
+      : assess(journal, restartOfUnsaved(master, info, infoKeyCount(info))).verdicts.map(inWords);
   });
   return (await Promise.all(doubts)).flat();
 }
@@ -95,21 +95,21 @@ export async function doubtsAboutUnsaved(evidence: Evidence, recount: Recount): 
 /** For a plan that has stopped: the masters that do not answer, and those that have failed and are not judged yet. */
 export async function findUnchecked(
   flows: readonly Flow[],
-  evidence: Evidence,
+  journal: Journal,
   recount: Recount,
   failure: unknown,
 ): Promise<string[]> {
   const ends = flows.flatMap(({ source, target }) => (source?.id ? [source, target] : target));
   const silent = await filterAsync(ends, async (end) => (await recount.masterOf(end)) === undefined);
   const failed = await filterAsync(
-    evidence.attempts.map(({ target }) => target),
+    journal.attempts.map(({ target }) => target),
     async (target) => {
       const info = await recount.infoAt(target);
       return info?.get('role') !== 'master' || hasRestarted(target, info);
     },
   );
   const restarted = await filterAsync(
-    evidence.holdings,
+    journal.inventories,
     async (one) => one.keys > 0 && hasRestarted(one, await recount.infoAt(one)),
   );
   const names = new Set([...silent, ...failed, ...restarted].map(nameOfRef));

@@ -2,7 +2,7 @@
 
 import { mastersOf } from '../../cluster/model/topology.ts';
 import { openSlotsOf } from '../../cluster/slots/replica-slots.ts';
-import type { Evidence } from '../../move/journal/evidence.ts';
+import type { Journal } from '../../move/journal/journal.ts';
 import { operationTraits } from '../../plan/operation-traits.ts';
 import type { Facts } from '../../preflight/facts.ts';
 import { type SlotRange, SlotSet } from '../../protocol/slots/slot-set.ts';
@@ -10,7 +10,7 @@ import type { Tally } from '../tally.ts';
 
 export function findUnjournaled(
   { plan, flows, topology }: Facts,
-  evidence: Evidence,
+  journal: Journal,
   tally: Tally,
 ): SlotRange[] {
   const isRepair = operationTraits[plan.operation].finishesOtherPlans;
@@ -18,11 +18,11 @@ export function findUnjournaled(
   const begun = isRepair
     ? SlotSet.fromRanges(planned)
     : new SlotSet(mastersOf(topology).flatMap(openSlotsOf)).within(planned);
-  const inherited = evidence.allAttempts.filter((attempt) => !evidence.isOwn(attempt));
+  const inherited = journal.allAttempts.filter((attempt) => !journal.isOwn(attempt));
   if (isRepair && inherited.length === 0) return begun.ranges();
   // A journal need not have the empty slots of its move.
   const isForeign = (slot: number): boolean =>
     (tally.sentBySlot.get(slot) ?? 0) > 0 &&
-    !inherited.some((attempt) => evidence.stateOf(attempt).slots.has(slot));
+    !inherited.some((attempt) => journal.stateOf(attempt).slots.has(slot));
   return new SlotSet([...begun].filter(isForeign)).ranges();
 }

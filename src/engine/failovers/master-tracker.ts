@@ -94,11 +94,11 @@ export class MasterTracker implements Failovers {
   }
 
   /** The steps that reunite the shards which have split in the failovers of this run. Throws a TribError. */
-  async reunions({ evidence }: MoveContext): Promise<Step[]> {
+  async reunions({ journal }: MoveContext): Promise<Step[]> {
     if (this.#reported.size === 0 && this.#seen.isEmpty && !this.#hasSeenFailure) return [];
     const topology = await this.#survey();
     this.#seen.refuseUndone(topology);
-    reviewElections(evidence, topology);
+    reviewElections(journal, topology);
     return splitShardsOf(this.#plan, topology).flatMap((pair) => reunionSteps(pair, topology));
   }
 

@@ -6,9 +6,9 @@ import { nodeById } from '../../cluster/model/topology.ts';
 import { disklessLoad, keepsCopyOnDisk } from '../../cluster/settings/persistence.ts';
 import type { Outcome } from '../../context/context.ts';
 import type { MoveContext } from '../../move/context.ts';
-import type { Evidence } from '../../move/journal/evidence.ts';
-import { holdingInInfo, holdingOf } from '../../move/journal/holdings.ts';
-import type { Holding } from '../../move/journal/records.ts';
+import { inventoryInInfo, inventoryOf } from '../../move/journal/inventories.ts';
+import type { Journal } from '../../move/journal/journal.ts';
+import type { MasterInventory } from '../../move/journal/records.ts';
 import { recordVerdicts } from '../../move/recovery/review.ts';
 import { assess } from '../../move/verdict/assess.ts';
 import { restartOfUnsaved } from '../../move/verdict/observe-master.ts';
@@ -33,13 +33,13 @@ const answering = { timeoutMs: 1000 };
 /** `run` calls its argument right before the promotion: an earlier restart of the new node costs nothing. Throws a TribError. */
 export async function handingOver<Result>(
   { node, master, refusedSyncs = 0 }: StepOf<'take-over'>,
-  { evidence, pool, allowDataLoss }: MoveContext,
+  { journal, pool, allowDataLoss }: MoveContext,
   run: (beforePromotion: () => Promise<void>) => Promise<Result>,
 ): Promise<Result> {
-  const holdingById = (id: string) => evidence.holdings.find((holding) => holding.id === id);
+  const inventoryById = (id: string) => journal.inventories.find((inventory) => inventory.id === id);
   const successor = pool.at(node);
   const result = await run(async () => {
-    evidence.beginHoldings([holdingInInfo(node, await successor.info('default'), [], [])]);
+    journal.beginInventories([inventoryInInfo(node, await successor.info('default'), [], [])]);
   });
   const [ofFormer, now, own, settings] = await Promise.all([
     pool.at(master).info('default', answering).catch(ifFailed(undefined)),
@@ -47,24 +47,24 @@ export async function handingOver<Result>(
     fetchOwnNode(successor),
     askSettings(successor, [disklessLoad]),
   ]);
-  const [former, copy] = [holdingById(master.id), holdingById(node.id)];
+  const [former, copy] = [inventoryById(master.id), inventoryById(node.id)];
   const [keys, slots] = [infoKeyCount(now), own?.slots ?? []];
-  if (copy !== undefined && hasRestarted(copy, now)) recordRestart({ ...copy, slots }, now, keys, evidence);
-  else reviewFormer(former, ofFormer, now, evidence);
+  if (copy !== undefined && hasRestarted(copy, now)) recordRestart({ ...copy, slots }, now, keys, journal);
+  else reviewFormer(former, ofFormer, now, journal);
   if (
     result === 'already' &&
     allowDataLoss !== true &&
     (await hasRefusedFormerStream(successor, refusedSyncs))
   )
-    recordVerdicts(evidence, [doubtOfElection('unseen-election', { master, replica: node, slots })]);
+    recordVerdicts(journal, [doubtOfElection('unseen-election', { master, replica: node, slots })]);
   const replicas = [master, ...(former?.replicas ?? [])].filter(({ id }) => id !== node.id);
-  evidence.setHoldings([
+  journal.setInventories([
     ...(former === undefined ? [] : [{ ...former, keys: 0 }]),
-    holdingInInfo(node, now, slots, replicas),
+    inventoryInInfo(node, now, slots, replicas),
   ]);
-  if (keys > 0 && !hasAppendOnlyFile(now)) evidence.markUnsaved(node.id);
+  if (keys > 0 && !hasAppendOnlyFile(now)) journal.markUnsaved(node.id);
   // The reset of the former master empties its files.
-  if (keys > 0 && !hasAppendOnlyFile(now) && !keepsCopyOnDisk(settings)) evidence.addEarlierTargets(node);
+  if (keys > 0 && !hasAppendOnlyFile(now) && !keepsCopyOnDisk(settings)) journal.addEarlierTargets(node);
   return result;
 }
 
@@ -82,13 +82,13 @@ export async function promoting(
   context: MoveContext,
   run: () => Promise<Outcome>,
 ): Promise<Outcome> {
-  const { pool, restarts, evidence } = context;
+  const { pool, restarts, journal } = context;
   const info = await infoOnceLoaded(pool.at(step.replica));
   const slots = nodeById(restarts.topology, step.master.id)?.slots ?? [];
   // A move answers for its own masters.
-  if (info.get('role') === 'slave' && !evidence.holdings.some(({ id }) => id === step.replica.id)) {
-    evidence.setHoldings([holdingInInfo(step.replica, info, slots, [])]);
-    if (!hasAppendOnlyFile(info)) evidence.markUnsaved(step.replica.id);
+  if (info.get('role') === 'slave' && !journal.inventories.some(({ id }) => id === step.replica.id)) {
+    journal.setInventories([inventoryInInfo(step.replica, info, slots, [])]);
+    if (!hasAppendOnlyFile(info)) journal.markUnsaved(step.replica.id);
   }
   const outcome = await run();
   if (outcome === 'done') await reviewFailover(step, context);
@@ -97,13 +97,12 @@ export async function promoting(
 
 async function reviewFailover(
   { replica, master, way }: StepOf<'failover'>,
-  { plan, pool, restarts, evidence }: MoveContext,
+  { plan, pool, restarts, journal }: MoveContext,
 ): Promise<void> {
   if (way !== 'manual' || !operationTraits[plan.operation].reviewsFailovers) return;
-  const before = holdingOf(nodeById(restarts.topology, master.id), restarts.topology);
+  const before = inventoryOf(nodeById(restarts.topology, master.id), restarts.topology);
   const info = before && (await pool.at(master).info('default', answering).catch(ifFailed(undefined)));
-  if (hasRestarted(before, info))
-    reviewFormer(before, info, await infoOnceLoaded(pool.at(replica)), evidence);
+  if (hasRestarted(before, info)) reviewFormer(before, info, await infoOnceLoaded(pool.at(replica)), journal);
 }
 
 /**
@@ -111,16 +110,16 @@ async function reviewFailover(
  * hand-over costs nothing.
  */
 function reviewFormer(
-  before: Holding | undefined,
+  before: MasterInventory | undefined,
   former: InfoFields | undefined,
   successor: InfoFields,
-  evidence: Evidence,
+  journal: Journal,
 ): void {
   if (before === undefined || former === undefined || !hasRestarted(before, former)) return;
   if (cutOf(successor)?.replicationId !== before.replicationId)
-    recordRestart(before, former, infoKeyCount(successor), evidence);
+    recordRestart(before, former, infoKeyCount(successor), journal);
 }
 
-function recordRestart(before: Holding, info: InfoFields, found: number, evidence: Evidence): void {
-  recordVerdicts(evidence, assess(evidence, restartOfUnsaved(before, info, found)).verdicts);
+function recordRestart(before: MasterInventory, info: InfoFields, found: number, journal: Journal): void {
+  recordVerdicts(journal, assess(journal, restartOfUnsaved(before, info, found)).verdicts);
 }

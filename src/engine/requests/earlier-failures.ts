@@ -13,7 +13,7 @@ import type { Finished, TribEvent } from '../../context/events.ts';
 import { note } from '../../context/events.ts';
 import { advice } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
-import type { LeftEvidence } from '../../move/journal/folder.ts';
+import type { LeftJournal } from '../../move/journal/folder.ts';
 import { recoverySteps, refuseBesideUnfinished } from '../../move/recovery/earlier-runs.ts';
 import { mendingSteps } from '../../move/recovery/plan-shards.ts';
 import { successionsIn } from '../../plan/follow-failovers.ts';
@@ -75,7 +75,7 @@ export async function refuseIfKeysLack(plan: Plan, topology: Topology, context: 
 
 /** Returns the steps that put keys back and delete old copies, according to the journals. */
 export async function recoveryOf(
-  left: readonly LeftEvidence[],
+  left: readonly LeftJournal[],
   plan: Plan,
   topology: Topology,
   context: Context,
@@ -110,7 +110,7 @@ function refuseWhileTargetIsCutOff(plan: Plan, topology: Topology): void {
  * because its next synchronization deletes them. Unlike the copies in the journal, they are as clients left
  * them.
  */
-function refuseWhileReplicaIsAhead(left: readonly LeftEvidence[], topology: Topology): void {
+function refuseWhileReplicaIsAhead(left: readonly LeftJournal[], topology: Topology): void {
   if (left.length === 0) return;
   const emptied = findProblems(topology).filter(({ kind }) => kind === 'master-lost-data');
   if (emptied.length === 0) return;

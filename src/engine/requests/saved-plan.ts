@@ -13,9 +13,9 @@ import { advice } from '../../core/advice.ts';
 import { messageOf, TribError } from '../../core/errors.ts';
 import { hintText, partsOf } from '../../core/hint.ts';
 import { poll } from '../../core/poll.ts';
-import type { LeftEvidence } from '../../move/journal/folder.ts';
+import type { LeftJournal } from '../../move/journal/folder.ts';
 import { isOfPlan, slotsOf } from '../../move/journal/left.ts';
-import { leftEvidence } from '../../move/journal/open.ts';
+import { leftJournals } from '../../move/journal/open.ts';
 import { withNewIds } from '../../plan/after-wipe.ts';
 import { nodesInPlan, remedyFor, whyStale, withoutDoneMoves } from '../../plan/assess.ts';
 import { describeDropped } from '../../plan/follow-failovers.ts';
@@ -64,7 +64,7 @@ export async function* runSavedPlan(saved: Plan, context: Resuming): AsyncGenera
   if ('type' in earlier) return earlier;
   const { plan, actual } = earlier;
   yield* describeDropped(given, plan, actual).map(warning);
-  const left = leftEvidence(plan, actual, context).filter(
+  const left = leftJournals(plan, actual, context).filter(
     (one) => context.recoversAll === true || isOfPlan(one, given),
   );
   try {
@@ -83,7 +83,7 @@ function withWholeSaved(whole: Plan, context: Resuming): Resuming {
   return savePlan && isRepetition && !dryRun ? { ...context, savePlan: () => savePlan(whole) } : context;
 }
 
-type WithJournals = Context & { readonly left: readonly LeftEvidence[] };
+type WithJournals = Context & { readonly left: readonly LeftJournal[] };
 
 /** Runs the steps that are left, and compares the cluster with the whole plan. */
 async function* runRest(earlier: FollowedRun, context: WithJournals): AsyncGenerator<TribEvent, Finished> {
@@ -128,7 +128,7 @@ async function* repairBesideStale(
     if (whyStale(plan, now).length === 0)
       return yield* runRest(
         { ...earlier, actual: now },
-        { ...context, left: leftEvidence(plan, now, context) },
+        { ...context, left: leftJournals(plan, now, context) },
       );
   }
   const barred = describeBarred(plan, topology);
@@ -168,7 +168,7 @@ function restOfReshard(plan: Plan): ResolvedRequest | undefined {
   return { operation: 'reshard', target, sourceIds, slots: countMovedSlots(plan) };
 }
 
-/** For evidence without a plan, as after --plan FILE. */
+/** For a journal without a plan, as after --plan FILE. */
 async function refuseLeftOpen(before: Topology, context: WithJournals): Promise<void> {
   const { left } = context;
   if (left.length === 0) return;

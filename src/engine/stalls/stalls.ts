@@ -180,7 +180,7 @@ export class Stalls {
     const rest = { ...plan, steps };
     const changes = this.#expectation.changesIn(now, {
       moved: tally.movedSlots,
-      migrations: context.evidence.handOvers,
+      migrations: context.journal.handOvers,
       replacedIds: context.pool.directory.replaced,
     });
     const reasons = changes.length > 0 ? changes : whyStale(followFailovers(rest, now), now);

@@ -14,7 +14,7 @@ import { countKeysBySlot } from '../../survey/slot-keys.ts';
 import type { Tally } from '../tally.ts';
 import { stagesIn } from './expectation.ts';
 
-type Running = Pick<MoveContext, 'emit' | 'pool' | 'evidence'>;
+type Running = Pick<MoveContext, 'emit' | 'pool' | 'journal'>;
 
 export class Totals {
   readonly #plan: Plan;
@@ -99,7 +99,7 @@ export class Totals {
   }
 
   #keysToMove(slot: number): number {
-    return Math.max(0, (this.#context.evidence.get(slot)?.keys ?? 0) - (this.#earlier.get(slot) ?? 0));
+    return Math.max(0, (this.#context.journal.get(slot)?.keys ?? 0) - (this.#earlier.get(slot) ?? 0));
   }
 
   /** Undefined for a repetition. */

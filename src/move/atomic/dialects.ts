@@ -22,7 +22,7 @@ import {
 } from '../../protocol/text/slot-migrations.ts';
 import { cancelOnBothEnds, type TaskEnds } from './tasks.ts';
 
-export interface Dialect {
+export interface AtomicDialect {
   readonly brand: ServerVersion['brand'];
   /** Name in COMMAND INFO of the command that every master must support. */
   readonly command: string;
@@ -37,7 +37,7 @@ export interface Dialect {
 
 export const cancelAllExports = ['CLUSTER', 'CANCELSLOTMIGRATIONS'];
 
-const valkey: Dialect = {
+const valkey: AtomicDialect = {
   brand: 'valkey',
   command: 'cluster|migrateslots',
   starter: 'source',
@@ -53,7 +53,7 @@ const valkey: Dialect = {
   cancel: cancelExports,
 };
 
-const redis: Dialect = {
+const redis: AtomicDialect = {
   brand: 'redis',
   command: 'cluster|migration',
   starter: 'target',
@@ -62,7 +62,7 @@ const redis: Dialect = {
   cancel: cancelOnBothEnds,
 };
 
-export const dialects: readonly Dialect[] = [valkey, redis];
+export const dialects: readonly AtomicDialect[] = [valkey, redis];
 
 /** Of Valkey's dialect. Empty on any other server. */
 export async function runningExports(source: NodeClient): Promise<SlotMigration[]> {

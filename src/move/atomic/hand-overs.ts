@@ -7,16 +7,16 @@ import type { MoveContext } from '../context.ts';
 import { describeUnseenEnd } from '../verdict/words.ts';
 
 /** For a run that stops. Leaves out targets that were replaced: the verdict on their keys covers them. */
-export function leaveHandOvers({ evidence, pool, emit }: MoveContext): void {
-  for (const handOver of evidence.handOvers) {
+export function leaveHandOvers({ journal, pool, emit }: MoveContext): void {
+  for (const handOver of journal.handOvers) {
     if (pool.directory.replaced.has(handOver.target.id)) continue;
-    evidence.setHandOver({ ...handOver, isInDoubt: true });
-    emit(doubtWarning('two-masters', describeUnseenEnd(handOver, evidence.allAttempts.length > 0)));
+    journal.setHandOver({ ...handOver, isInDoubt: true });
+    emit(doubtWarning('two-masters', describeUnseenEnd(handOver, journal.allAttempts.length > 0)));
   }
 }
 
 /** For slots that the step has moved once more, to the successor of their target. */
-export function endOvertakenHandOvers(step: MoveSlots, moved: SlotSet, { evidence }: MoveContext): void {
-  for (const { id, target, slots } of evidence.handOvers)
-    if (step.formerIds?.includes(target.id) && moved.within(slots).size > 0) evidence.endHandOver(id);
+export function endOvertakenHandOvers(step: MoveSlots, moved: SlotSet, { journal }: MoveContext): void {
+  for (const { id, target, slots } of journal.handOvers)
+    if (step.formerIds?.includes(target.id) && moved.within(slots).size > 0) journal.endHandOver(id);
 }

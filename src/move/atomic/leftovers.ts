@@ -7,7 +7,7 @@ import type { LeftoverKeys } from '../../survey/leftover-keys.ts';
 import { askLeftoverKeys, describeLeftovers, remedyForLeftovers } from '../../survey/leftover-keys.ts';
 import type { MoveContext } from '../context.ts';
 import type { Ends } from '../ends.ts';
-import type { Dialect } from './dialects.ts';
+import type { AtomicDialect } from './dialects.ts';
 import { migrationFailure } from './failure.ts';
 
 /**
@@ -20,7 +20,7 @@ const shortPatienceMs = 1000;
  * undefined if the target cannot count, because the preflight has reported that.
  */
 export async function findLeftovers(
-  { brand }: Dialect,
+  { brand }: AtomicDialect,
   { target, targetReplicas, targetSlots }: Ends,
   slots: SlotSet,
   { clock }: MoveContext,
@@ -39,7 +39,7 @@ export async function findLeftovers(
  * allowed.
  */
 export async function refuseLeftovers(
-  dialect: Dialect,
+  dialect: AtomicDialect,
   ends: Ends,
   slots: SlotSet,
   context: MoveContext,

@@ -33,7 +33,7 @@ import { EndChanged, type Ends, refuseRestarted } from '../ends.ts';
 import type { HandOver, MoveAttempt } from '../journal/records.ts';
 import { reviewMigrations } from '../recovery/review.ts';
 import { blocksToDelete } from './deletion-time.ts';
-import type { Dialect } from './dialects.ts';
+import type { AtomicDialect } from './dialects.ts';
 import {
   AtomicMigrationFailed,
   askMishaps,
@@ -66,7 +66,7 @@ const connectMs = 5000;
 const stalledMs = 1500;
 
 export class AtomicMover {
-  readonly #dialect: Dialect;
+  readonly #dialect: AtomicDialect;
   readonly #ends: Ends;
   readonly #attempt: MoveAttempt;
   readonly #context: MoveContext;
@@ -82,7 +82,13 @@ export class AtomicMover {
   #errors: ImportErrors;
   #blockedMs = 0;
 
-  constructor(dialect: Dialect, ends: Ends, attempt: MoveAttempt, context: MoveContext, totalKeys: number) {
+  constructor(
+    dialect: AtomicDialect,
+    ends: Ends,
+    attempt: MoveAttempt,
+    context: MoveContext,
+    totalKeys: number,
+  ) {
     this.#attempt = attempt;
     this.#dialect = dialect;
     this.#ends = ends;
@@ -121,12 +127,12 @@ export class AtomicMover {
     if (failure !== undefined) throw failure;
     // Not repeatable: the server would refuse the repetition because of the first command.
     const command = this.#dialect.start(this.#ends.step, slots);
-    const { evidence } = this.#context;
+    const { journal } = this.#context;
     // A small migration can reach its hand-over before the reply arrives.
-    evidence.setHandOver({ ...this.#handOverOf({ id: this.#attempt.id, slots }), slots, isUnanswered: true });
+    journal.setHandOver({ ...this.#handOverOf({ id: this.#attempt.id, slots }), slots, isUnanswered: true });
     const [before, started, after] = await this.#starter.pipeline([this.#list, command, this.#list]);
     if (started instanceof ReplyError) {
-      evidence.endHandOver(this.#attempt.id);
+      journal.endHandOver(this.#attempt.id);
       throw migrationDenied(this.#ends, slots, started.message);
     }
     const known = new Set(this.#ownOf(before).map(({ id }) => id));
@@ -134,8 +140,8 @@ export class AtomicMover {
     const migration = this.#ownOf(listed).find(
       ({ id, slots: its }) => !known.has(id) && its[0]?.first === slots[0]?.first,
     );
-    if (migration !== undefined) evidence.setHandOver(this.#handOverOf(migration));
-    evidence.endHandOver(this.#attempt.id);
+    if (migration !== undefined) journal.setHandOver(this.#handOverOf(migration));
+    journal.endHandOver(this.#attempt.id);
     if (migration === undefined)
       throw migrationFailure(this.#ends, slots, 'the server does not list the migration');
     return migration;
@@ -146,15 +152,15 @@ export class AtomicMover {
    * cancelled because the operator interrupted. Throws an AtomicMigrationFailed after a failed migration has ended.
    */
   async finish(started: SlotMigration, keys: number): Promise<boolean> {
-    const { evidence } = this.#context;
+    const { journal } = this.#context;
     const handOver = this.#handOverOf(started);
-    evidence.setHandOver(handOver);
+    journal.setHandOver(handOver);
     const ended = await this.#untilEnded(started, keys);
     this.#report(ended, ended.progress === 'done' ? keys : 0);
     // The target decides. Whatever a source says, that may have taken the slots.
-    if (ended.progress !== 'done' && this.#dialect.starter === 'target') evidence.endHandOver(started.id);
+    if (ended.progress !== 'done' && this.#dialect.starter === 'target') journal.endHandOver(started.id);
     if (mayHaveLostWrites(ended.message)) {
-      evidence.setHandOver({ ...handOver, isInDoubt: true });
+      journal.setHandOver({ ...handOver, isInDoubt: true });
       throw await this.#afterLateHandOver(ended);
     }
     if (ended.progress !== 'done' && this.#obstacle !== undefined) {
@@ -167,7 +173,7 @@ export class AtomicMover {
     // Redis's target calls it a success even if the source has ended its pause long before.
     if (this.#dialect.starter === 'target' || ended.state !== 'success')
       await reviewMigrations(this.#context, { handOvers: [handOver] });
-    else evidence.endHandOver(started.id);
+    else journal.endHandOver(started.id);
     this.#keys.moved += keys;
     return true;
   }
@@ -180,7 +186,7 @@ export class AtomicMover {
   /** An earlier run may have recorded it. */
   #handOverOf({ id, slots }: Pick<SlotMigration, 'id' | 'slots'>): HandOver {
     const { source, sourceReplicas } = this.#attempt;
-    const earlier = this.#context.evidence.handOvers.find((one) => one.id === id);
+    const earlier = this.#context.journal.handOvers.find((one) => one.id === id);
     return (
       earlier ?? {
         id,

@@ -11,7 +11,7 @@ import { type InfoFields, parseInfo } from '../../protocol/text/info.ts';
 import { askSettings } from '../../survey/ask-settings.ts';
 import { fetchNodes, replicasIn } from '../../survey/cluster-nodes.ts';
 import { askInfo, countersOf, fullInfo, transfersOf } from '../../survey/removals.ts';
-import type { MoveAttempt, Witness } from './records.ts';
+import type { MoveAttempt, ServerStats } from './records.ts';
 
 /** Timeout for the INFO of a replica: one that hangs must not delay the move. */
 const replicasWithinMs = 200;
@@ -35,34 +35,37 @@ export async function beginAttempt(
   { pool, clock, random }: Context,
 ): Promise<MoveAttempt> {
   const [ofSource, ofTarget, lines] = await Promise.all([
-    askWitness(source, step.source).catch(ifFailed(undefined)),
-    askWitness(target, step.target),
+    askStats(source, step.source).catch(ifFailed(undefined)),
+    askStats(target, step.target),
     fetchNodes(target),
   ]);
-  const ofReplica = async (replica: NodeRef): Promise<Witness> =>
-    witnessOf(replica, await within(clock, replicasWithinMs, askInfo(pool.at(replica))));
+  const ofReplica = async (replica: NodeRef): Promise<ServerStats> =>
+    statsOf(replica, await within(clock, replicasWithinMs, askInfo(pool.at(replica))));
   return {
     id: random.hex(12),
     engine,
     begunMs: Math.floor(clock.nowMs()),
-    source: ofSource ?? witnessOf(step.source),
+    source: ofSource ?? statsOf(step.source),
     target: ofTarget,
     sourceReplicas: replicasIn(lines, step.source, pool),
     targetReplicas: await Promise.all(replicasIn(lines, step.target, pool).map(ofReplica)),
   };
 }
 
-async function askWitness(client: NodeClient, node: NodeRef): Promise<Witness> {
+async function askStats(client: NodeClient, node: NodeRef): Promise<ServerStats> {
   const [replies, settings] = await Promise.all([
     client.callAllOrFail(fullInfo, { repeatable: true }),
     askSettings(client, ['dir', 'dbfilename']),
   ]);
   const info = parseInfo(replies.join('\n'));
   const file = settings?.has('dir') ? `${settings.get('dir')}/${settings.get('dbfilename')}` : undefined;
-  return { ...witnessOf(node, info), file };
+  return { ...statsOf(node, info), file };
 }
 
-function witnessOf({ id, address: { host, port }, busPort }: NodeRef, info: InfoFields = new Map()): Witness {
+function statsOf(
+  { id, address: { host, port }, busPort }: NodeRef,
+  info: InfoFields = new Map(),
+): ServerStats {
   return {
     id,
     address: { host, port },

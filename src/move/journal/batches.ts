@@ -16,7 +16,7 @@ export async function* readBatches(attempt: MoveAttempt, store: StoredBatches): 
     const isAnswered = times.answeredMs !== undefined;
     const all = keys ?? names?.map((name) => ({ name: Buffer.from(name, 'latin1') })) ?? [];
     yield {
-      ...{ legId: attempt.id, slot, database, position, keys: all },
+      ...{ attemptId: attempt.id, slot, database, position, keys: all },
       isSent: isAnswered && hasFailed !== true,
       // A batch without a reply gets no closing reading, because the source may still send its keys at any time.
       ...(attempt.isContinued === true

@@ -1,4 +1,4 @@
-/** Counts the keys of a move on its source, and records them as evidence before any of them is sent. */
+/** Counts the keys of a move on its source, and records them in the journal before any of them is sent. */
 
 import type { TribEvent } from '../../context/events.ts';
 import { sumOf } from '../../core/collections.ts';
@@ -8,7 +8,7 @@ import type { MoveContext } from '../context.ts';
 import type { Ends } from '../ends.ts';
 import { isTaken, type SlotState } from '../protocol.ts';
 import { beginAttempt } from './attempt.ts';
-import type { MoveAttempt, SlotEvidence } from './records.ts';
+import type { MoveAttempt, SlotRecord } from './records.ts';
 
 interface Counted {
   readonly attempt: MoveAttempt;
@@ -29,25 +29,25 @@ export async function countAndRecord(
   context: MoveContext,
 ): Promise<Counted> {
   const { source, target } = ends;
-  const { evidence, emit } = context;
+  const { journal, emit } = context;
   const slots = [...states].flatMap(([slot, state]) => (isTaken(state) ? [] : slot));
   const [attempt, counts, onTarget] = await Promise.all([
     beginAttempt(ends, engine, context),
     countKeysBySlot(source, slots),
     engine === 'atomic' ? new Map<number, number>() : countKeysBySlot(target, slots),
   ]);
-  const entries = slots.flatMap((slot): SlotEvidence | [] => {
+  const entries = slots.flatMap((slot): SlotRecord | [] => {
     const [here = 0, there = 0] = [counts.get(slot), onTarget.get(slot)];
-    if (states.get(slot) === 'stable') return here > 0 || evidence.get(slot) ? { slot, keys: here } : [];
-    const earlier = evidence.get(slot);
+    if (states.get(slot) === 'stable') return here > 0 || journal.get(slot) ? { slot, keys: here } : [];
+    const earlier = journal.get(slot);
     const hasUnnamed = there > 0 && (earlier === undefined || earlier.fromOffset !== undefined);
     if (!hasUnnamed) return { slot, keys: Math.max(here, there, Math.min(here + there, earlier?.keys ?? 0)) };
     // After a failure both masters can have the same keys, so their sum may be too high.
     const keys = Math.min(here + there, earlier?.keys ?? Math.max(here, there));
     return { slot, keys, fromOffset: 0, toOffset: attempt.target.offset };
   });
-  evidence.record(attempt, entries);
-  await evidence.sync();
+  journal.record(attempt, entries);
+  await journal.sync();
   const numbers = {
     emptySlots: slots.length - counts.size,
     fullSlots: counts.size,

@@ -1,5 +1,5 @@
 /**
- * Names the files in the folder "moves" of the journal: one with the evidence of each run, and one with the batches of each
+ * Names the files in the folder "moves": one with the journal of each run, and one with the batches of each
  * attempt. They belong to a cluster, not to a plan.
  */
 import {
@@ -19,17 +19,17 @@ import { unlessSystemError } from '../../core/expected-errors.ts';
 import { startIdOf, stillRuns } from '../../core/platform/processes.ts';
 import { tryParseJson } from '../../core/schema.ts';
 import type { Found } from './records.ts';
-import { attemptsIn, type EvidenceRecord, type MoveAttempt, membersOf, recordSchema } from './records.ts';
+import { attemptsIn, type JournalRecord, type MoveAttempt, membersOf, recordSchema } from './records.ts';
 
 /** What a run that has ended has left behind. */
-export interface LeftEvidence {
+export interface LeftJournal {
   readonly path: string;
-  readonly records: readonly EvidenceRecord[];
+  readonly records: readonly JournalRecord[];
   /** Where this run has first found the keys of each batch after a failure. It is filled when the plan is made. */
   readonly seen: Map<string, readonly Found[]>;
 }
 
-export class EvidenceFolder {
+export class JournalFolder {
   readonly dir: string;
 
   constructor(journalDir: string) {
@@ -70,7 +70,7 @@ export class EvidenceFolder {
   }
 
   /** Reads the journals of ended runs that involve any of these nodes, oldest first. */
-  leftFor(nodes: readonly { readonly id: string }[]): LeftEvidence[] {
+  leftFor(nodes: readonly { readonly id: string }[]): LeftJournal[] {
     const ids = new Set(nodes.map(({ id }) => id));
     return this.left().filter(({ records }) =>
       attemptsIn(records)
@@ -79,14 +79,14 @@ export class EvidenceFolder {
     );
   }
 
-  left(): LeftEvidence[] {
+  left(): LeftJournal[] {
     return this.#paths()
       .filter((path) => path.endsWith('.evidence') && !isUnderWay(path))
       .map((path) => ({ path, records: recordsIn(path), seen: new Map() }));
   }
 
-  /** Deletes the evidence with its batches. */
-  forget(left: readonly LeftEvidence[]): void {
+  /** Deletes the journal with its batches. */
+  forget(left: readonly LeftJournal[]): void {
     for (const { path, records } of left)
       this.remove([...attemptsIn(records).map((attempt) => this.pathOfBatches(attempt)), path]);
   }
@@ -109,7 +109,7 @@ function isUnderWay(path: string): boolean {
 }
 
 /** Reads the records of a journal. Skips invalid lines, such as a last one that a crash has cut short. */
-function recordsIn(path: string): EvidenceRecord[] {
+function recordsIn(path: string): JournalRecord[] {
   const schema = recordSchema(Number.parseInt(basename(path), 10) || 0);
   const text = unlessSystemError(() => readFileSync(path, 'utf8')) ?? '';
   const records = text.split('\n').flatMap((line) => tryParseJson(line, schema) ?? []);

@@ -14,25 +14,25 @@ import { isSameRun } from '../../protocol/text/history.ts';
 import { askPresence, unseen } from '../../survey/key-presence.ts';
 import { countKeys } from '../../survey/slot-keys.ts';
 import { readBatches } from './batches.ts';
-import { Evidence } from './evidence.ts';
-import type { EvidenceFolder, LeftEvidence } from './folder.ts';
+import type { JournalFolder, LeftJournal } from './folder.ts';
+import { Journal } from './journal.ts';
 import type { MoveAttempt } from './records.ts';
 import { attemptsIn, damageIn } from './records.ts';
 import type { Entry } from './state.ts';
 
-/** Returns the slots that the journal records: of the attempt `legId`, or else of all attempts. */
-export function slotsOf({ records }: LeftEvidence, legId?: string): SlotSet {
+/** Returns the slots that the journal records: of the attempt `attemptId`, or else of all attempts. */
+export function slotsOf({ records }: LeftJournal, attemptId?: string): SlotSet {
   return new SlotSet(
     records.flatMap((record) =>
-      record.type === 'slots' && (legId ?? record.legId) === record.legId
+      record.type === 'slots' && (attemptId ?? record.legId) === record.legId
         ? record.slots.map(({ slot }) => slot)
         : [],
     ),
   );
 }
 
-/** True if the evidence is from a run of these moves. */
-export function isOfPlan(left: LeftEvidence, { steps }: Plan): boolean {
+/** True if the journal is from a run of these moves. */
+export function isOfPlan(left: LeftJournal, { steps }: Plan): boolean {
   const [attempts, slots] = [attemptsIn(left.records), slotsOf(left)];
   const has = (nodes: readonly NodeRef[], { id }: NodeRef): boolean => nodes.some((node) => node.id === id);
   return stepsOf(steps, 'move-slots').some(
@@ -46,11 +46,11 @@ export function isOfPlan(left: LeftEvidence, { steps }: Plan): boolean {
   );
 }
 
-/** Merges the journals into one Evidence, which writes no file. */
-export async function readEvidence(folder: EvidenceFolder, left: readonly LeftEvidence[]): Promise<Evidence> {
-  const evidence = new Evidence({ folder, path: undefined });
-  await evidence.takeOver(left);
-  return evidence;
+/** Merges the journals into one Journal, which writes no file. */
+export async function readJournal(folder: JournalFolder, left: readonly LeftJournal[]): Promise<Journal> {
+  const journal = new Journal({ folder, path: undefined });
+  await journal.takeOver(left);
+  return journal;
 }
 
 /**
@@ -58,21 +58,21 @@ export async function readEvidence(folder: EvidenceFolder, left: readonly LeftEv
  * its source without the run's command. Throws the errors of the system.
  */
 export async function isEndedByAnother(
-  left: LeftEvidence,
-  folder: EvidenceFolder,
+  left: LeftJournal,
+  folder: JournalFolder,
   topology: Topology,
   pool: ClientPool,
 ): Promise<boolean> {
   // After a verdict of missing keys, closed slots are no sign of somebody else: our own `trib fix` closes them.
   const hasVerdict = damageIn(left.records).some(({ keys }) => keys > 0);
-  const evidence = await readEvidence(folder, [left]);
+  const journal = await readJournal(folder, [left]);
   const [owners, open] = [slotOwners(topology), slotsInDoubt(topology)];
-  const entries = [...slotsOf(left)].flatMap((slot) => evidence.get(slot) ?? []);
+  const entries = [...slotsOf(left)].flatMap((slot) => journal.get(slot) ?? []);
   if (entries.some(({ slot }) => open.has(slot))) return false;
-  const attemptOf = ({ legId }: Entry): MoveAttempt => evidence.stateOf({ id: legId }).attempt;
+  const attemptOf = ({ attemptId }: Entry): MoveAttempt => journal.stateOf({ id: attemptId }).attempt;
   const sent = new Map<number, number>();
-  for (const attempt of evidence.attempts)
-    for await (const { slot, keys } of readBatches(attempt, evidence.batchesOf(attempt)))
+  for (const attempt of journal.attempts)
+    for await (const { slot, keys } of readBatches(attempt, journal.batchesOf(attempt)))
       sent.set(slot, (sent.get(slot) ?? 0) + keys.length);
 
   const hasLeft = (entry: Entry): boolean =>
@@ -85,7 +85,7 @@ export async function isEndedByAnother(
   if (closed.length > 0)
     return (
       !hasVerdict &&
-      (isSourceSame || areBack(new SlotSet(closed.map(({ slot }) => slot)), evidence, topology, pool))
+      (isSourceSame || areBack(new SlotSet(closed.map(({ slot }) => slot)), journal, topology, pool))
     );
   const taken = SlotSet.fromRanges(
     left.records.flatMap((record) => (record.type === 'taking' ? record.slots : [])),
@@ -104,22 +104,22 @@ export async function isEndedByAnother(
  */
 async function areBack(
   closed: SlotSet,
-  evidence: Evidence,
+  journal: Journal,
   topology: Topology,
   pool: ClientPool,
 ): Promise<boolean> {
   const owners = slotOwners(topology);
   let [asked, found] = [0, 0];
-  for (const attempt of evidence.attempts) {
+  for (const attempt of journal.attempts) {
     const targets = [attempt.target, ...attempt.targetReplicas].flatMap(
       ({ id }) => nodeById(topology, id) ?? [],
     );
-    const slots = [...evidence.stateOf(attempt).slots.within(closed.ranges())];
+    const slots = [...journal.stateOf(attempt).slots.within(closed.ranges())];
     const counts = await Promise.all(
       targets.map((node) => countKeys(pool.at(node), slots).catch(ifFailed([1]))),
     );
     if (sumOf(counts.flat()) > 0) return false;
-    for await (const { slot, database, keys } of readBatches(attempt, evidence.batchesOf(attempt))) {
+    for await (const { slot, database, keys } of readBatches(attempt, journal.batchesOf(attempt))) {
       if (!closed.has(slot)) continue;
       const owner = owners[slot];
       // A source that has restarted can have them from a snapshot.
@@ -141,7 +141,7 @@ async function areBack(
 }
 
 /** The slots that the run has begun to move with MIGRATE, and that the shard of their source still owns. */
-export function slotsLeftOnSource(left: LeftEvidence, topology: Topology): SlotSet {
+export function slotsLeftOnSource(left: LeftJournal, topology: Topology): SlotSet {
   const slots = new SlotSet();
   for (const { id, engine, source, sourceReplicas } of attemptsIn(left.records)) {
     const owned = [source, ...sourceReplicas].flatMap((node) => nodeById(topology, node.id)?.slots ?? []);

@@ -2,7 +2,7 @@
 
 import type { NodeRef } from '../../plan/plan.ts';
 import type { ShardChange } from '../../protocol/text/history.ts';
-import type { Holding } from './records.ts';
+import type { MasterInventory } from './records.ts';
 import { JournalState } from './state.ts';
 
 export class MasterNotes extends JournalState {
@@ -13,8 +13,8 @@ export class MasterNotes extends JournalState {
   readonly #restarts = new Map<string, ShardChange>();
   #onUnsaved: (() => void) | undefined;
 
-  get unsaved(): Holding[] {
-    return this.holdings.filter(({ id }) => this.#unsavedIds.has(id));
+  get unsaved(): MasterInventory[] {
+    return this.inventories.filter(({ id }) => this.#unsavedIds.has(id));
   }
 
   /** Notes that a master has keys of the plan in none of its files, so that any restart of it is a doubt. */

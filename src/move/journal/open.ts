@@ -1,4 +1,4 @@
-/** Finds the evidence that earlier runs have left of a cluster, and begins that of this run. */
+/** Finds the journals that earlier runs have left of a cluster, and begins that of this run. */
 
 import type { Topology } from '../../cluster/model/topology.ts';
 import { seedsOf } from '../../cluster/remedies/remedy.ts';
@@ -14,23 +14,23 @@ import type { Plan } from '../../plan/plan.ts';
 import { relocateRecords } from '../../plan/relocate.ts';
 import { countMovedSlots } from '../../plan/slots-of-plan.ts';
 import { stepsOf } from '../../plan/steps/kinds.ts';
-import { Evidence } from './evidence.ts';
-import { EvidenceFolder, type LeftEvidence } from './folder.ts';
+import { JournalFolder, type LeftJournal } from './folder.ts';
+import { Journal } from './journal.ts';
 
-export function folderOf({ options }: Plan, { journalDir }: Context): EvidenceFolder | undefined {
+export function folderOf({ options }: Plan, { journalDir }: Context): JournalFolder | undefined {
   const dir = journalDir ?? (options.durable === true ? folderOfTrib('XDG_STATE_HOME') : undefined);
-  return dir === undefined ? undefined : new EvidenceFolder(dir);
+  return dir === undefined ? undefined : new JournalFolder(dir);
 }
 
 /** Reads the journals that ended runs have left of this cluster. Empty for a plan that has nothing to do with moves. */
-export function leftEvidence(plan: Plan, topology: Topology, context: Context): LeftEvidence[] {
+export function leftJournals(plan: Plan, topology: Topology, context: Context): LeftJournal[] {
   if (!operationTraits[plan.operation].readsJournals) return [];
   const all = folderOf(plan, context)?.leftFor(topology.nodes) ?? [];
   return all.map((left) => ({ ...left, records: relocateRecords(left.records, topology) }));
 }
 
-/** Creates the evidence of this run. Throws a TribError ("usage") if a durable move has no place for its copies. */
-export function beginEvidence(plan: Plan, context: Context): Evidence {
+/** Creates the journal of this run. Throws a TribError ("usage") if a durable move has no place for its copies. */
+export function beginJournal(plan: Plan, context: Context): Journal {
   const folder = folderOf(plan, context);
   const isDurable = plan.options.durable === true;
   if (folder === undefined && isDurable)
@@ -41,7 +41,7 @@ export function beginEvidence(plan: Plan, context: Context): Evidence {
       warning(`${error.message} If this run is killed, a later one cannot count what it had moved.`),
     );
   };
-  return new Evidence(
+  return new Journal(
     folder && { folder, path: folder.pathOfRun(context.clock.nowMs(), context.jobId), onFailure },
   );
 }
@@ -53,7 +53,7 @@ export function unfinishedMove(topology: Topology): TribEvent {
 }
 
 /** True if the journal records the keys that the plan sends. */
-export function leavesEvidence(plan: Plan): boolean {
+export function leavesJournal(plan: Plan): boolean {
   return countMovedSlots(plan) > 0 || stepsOf(plan.steps, 'roll-back').length > 0;
 }
 

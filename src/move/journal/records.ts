@@ -11,7 +11,7 @@ import type { Reading } from '../../protocol/text/history.ts';
 import type { ServerVersion } from '../../protocol/text/server-replies.ts';
 
 /** A server process as trib saw it at one moment, for comparison after a failure. */
-export interface Witness extends NodeRef, Reading {
+export interface ServerStats extends NodeRef, Reading {
   /** The requests so far by command, and the expired and evicted keys. They show later whether clients have changed any key. */
   readonly counters: Readonly<Record<string, number>>;
   /** See `transfersOf`. Undefined if they are unknown. */
@@ -33,10 +33,10 @@ export interface MoveAttempt {
   /** "durable": with MIGRATE, and a copy of each batch. */
   readonly engine: 'migrate' | 'durable' | 'atomic';
   readonly begunMs: number;
-  readonly source: Witness;
-  readonly target: Witness;
+  readonly source: ServerStats;
+  readonly target: ServerStats;
   readonly sourceReplicas: readonly NodeRef[];
-  readonly targetReplicas: readonly Witness[];
+  readonly targetReplicas: readonly ServerStats[];
   /** The attempt was judged after a failure. `target` is the master since then, which had all its remaining keys at that reading. */
   readonly isContinued?: boolean | undefined;
   /** True for a roll-back: its target owns the slots, and its source imports them. */
@@ -44,12 +44,12 @@ export interface MoveAttempt {
 }
 
 /** What a master of a move had when the plan began. */
-export interface Holding extends NodeRef, Reading {
+export interface MasterInventory extends NodeRef, Reading {
   readonly keys: number;
   readonly slots: readonly SlotRange[];
   readonly replicas: readonly NodeRef[];
   /** The election statistics of the master, and of those replicas that have answered. */
-  readonly statistics?: readonly (Statistics & Pick<Witness, 'id' | 'runId'>)[] | undefined;
+  readonly statistics?: readonly (Statistics & Pick<ServerStats, 'id' | 'runId'>)[] | undefined;
   /** True in a roll-back: this master imports the slots, and `keys` includes those on their owner. */
   readonly isReturn?: boolean | undefined;
 }
@@ -58,7 +58,7 @@ export interface Holding extends NodeRef, Reading {
  * The key count of a slot. The replication offsets are those of the attempt's target, and are set only if the journal
  * lacks the names of sent keys: after an atomic migration, or once it has dropped them.
  */
-export interface SlotEvidence {
+export interface SlotRecord {
   readonly slot: number;
   /** Counted before they were sent. */
   readonly keys: number;
@@ -81,7 +81,7 @@ export interface JournalKey {
 }
 
 export interface Batch {
-  readonly legId: string;
+  readonly attemptId: string;
   readonly slot: number;
   readonly database: number;
   /** How many keys of its attempt come before it. */
@@ -137,13 +137,13 @@ export interface Damage extends FailureReport {
 }
 
 /** The files call an attempt "leg". */
-export type EvidenceRecord =
+export type JournalRecord =
   /** Replaces an earlier record of this attempt. */
   | { readonly type: 'leg'; readonly leg: MoveAttempt }
   /** Replaces earlier records of these masters. */
-  | { readonly type: 'holdings'; readonly holdings: readonly Holding[] }
+  | { readonly type: 'holdings'; readonly holdings: readonly MasterInventory[] }
   /** Replaces earlier records of these slots. */
-  | { readonly type: 'slots'; readonly legId: string; readonly slots: readonly SlotEvidence[] }
+  | { readonly type: 'slots'; readonly legId: string; readonly slots: readonly SlotRecord[] }
   /** The source had let go of these slots, but the target did not claim them. */
   | { readonly type: 'unclaimed'; readonly slots: readonly SlotRange[] }
   /** The target is about to take these slots after MIGRATE. */
@@ -191,7 +191,7 @@ export function damageSchema(): v.GenericSchema<unknown, Damage> {
   });
 }
 
-export function holdingSchema(): v.GenericSchema<unknown, Holding> {
+export function inventorySchema(): v.GenericSchema<unknown, MasterInventory> {
   const { text, flag, count, node, nodes, slots } = fieldSchemas();
   const server = { ...node.entries, ...readingSchema().entries };
   return v.object({
@@ -201,10 +201,10 @@ export function holdingSchema(): v.GenericSchema<unknown, Holding> {
 }
 
 /** Also reads the records of trib 0.4. `begunMs`: when the file was begun. */
-export function recordSchema(begunMs: number): v.GenericSchema<unknown, EvidenceRecord> {
+export function recordSchema(begunMs: number): v.GenericSchema<unknown, JournalRecord> {
   const { text, flag, count, node, nodes, slots } = fieldSchemas();
   const server = { ...node.entries, ...readingSchema().entries };
-  const witness = v.object({
+  const stats = v.object({
     ...server,
     counters: v.record(text, count),
     transfers: v.optional(
@@ -217,7 +217,7 @@ export function recordSchema(begunMs: number): v.GenericSchema<unknown, Evidence
       id: text,
       engine: v.picklist(['migrate', 'durable', 'atomic']),
       begunMs: v.optional(count, begunMs),
-      ...{ source: witness, target: witness, sourceReplicas: nodes, targetReplicas: v.array(witness) },
+      ...{ source: stats, target: stats, sourceReplicas: nodes, targetReplicas: v.array(stats) },
       isContinued: v.optional(flag),
       isReturn: v.optional(flag),
       replicationId: v.optional(text),
@@ -235,12 +235,12 @@ export function recordSchema(begunMs: number): v.GenericSchema<unknown, Evidence
   });
   const handOver = v.object({
     ...{ id: text, brand: v.picklist(['redis', 'valkey']), slots },
-    ...{ source: witness, sourceReplicas: nodes, target: node },
+    ...{ source: stats, sourceReplicas: nodes, target: node },
     ...{ isInDoubt: v.optional(flag), isUnanswered: v.optional(flag) },
   });
   return v.variant('type', [
     v.object({ type: v.literal('leg'), leg: attempt }),
-    v.object({ type: v.literal('holdings'), holdings: v.array(holdingSchema()) }),
+    v.object({ type: v.literal('holdings'), holdings: v.array(inventorySchema()) }),
     v.object({ type: v.literal('slots'), legId: text, slots: v.array(slot) }),
     v.object({ type: v.literal('unclaimed'), slots }),
     v.object({ type: v.literal('taking'), slots }),
@@ -256,18 +256,18 @@ export function recordSchema(begunMs: number): v.GenericSchema<unknown, Evidence
   ]);
 }
 
-export function attemptsIn(records: readonly EvidenceRecord[]): MoveAttempt[] {
+export function attemptsIn(records: readonly JournalRecord[]): MoveAttempt[] {
   return records.flatMap((record) => (record.type === 'leg' ? record.leg : []));
 }
 
-/** Returns the latest holding of each master. */
-export function holdingsIn(records: readonly EvidenceRecord[]): Holding[] {
+/** Returns the latest inventory of each master. */
+export function inventoriesIn(records: readonly JournalRecord[]): MasterInventory[] {
   const all = records.flatMap((record) => (record.type === 'holdings' ? record.holdings : []));
-  return [...new Map(all.map((holding) => [holding.id, holding])).values()];
+  return [...new Map(all.map((inventory) => [inventory.id, inventory])).values()];
 }
 
 /** Returns the hand-overs that have not ended. */
-export function handOversIn(records: readonly EvidenceRecord[]): HandOver[] {
+export function handOversIn(records: readonly JournalRecord[]): HandOver[] {
   const open = new Map<string, HandOver>();
   for (const record of records) {
     if (record.type === 'hand-over') open.set(record.handOver.id, record.handOver);
@@ -282,6 +282,6 @@ export function membersOf({ source, target, sourceReplicas, targetReplicas }: Mo
 }
 
 /** All verdicts so far, reported or not. */
-export function damageIn(records: readonly EvidenceRecord[]): Damage[] {
+export function damageIn(records: readonly JournalRecord[]): Damage[] {
   return records.flatMap((record) => (record.type === 'damage' ? record.damage : []));
 }

@@ -3,16 +3,16 @@
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import type {
   Damage,
-  EvidenceRecord,
   HandOver,
-  Holding,
+  JournalRecord,
   Leftover,
+  MasterInventory,
   MoveAttempt,
-  SlotEvidence,
+  SlotRecord,
 } from './records.ts';
 
-export interface Entry extends SlotEvidence {
-  readonly legId: string;
+export interface Entry extends SlotRecord {
+  readonly attemptId: string;
 }
 
 /** The read-only part of a SlotSet. */
@@ -33,7 +33,7 @@ export class JournalState {
   readonly unjournaled = new SlotSet();
   readonly #attempts = new Map<string, AttemptState>();
   readonly #entries = new Map<number, Entry>();
-  readonly #holdings = new Map<string, Holding>();
+  readonly #inventories = new Map<string, MasterInventory>();
   readonly #handOvers = new Map<string, HandOver>();
   readonly #leftovers = new Map<number, readonly Leftover[]>();
   readonly #damage: Damage[] = [];
@@ -66,8 +66,8 @@ export class JournalState {
     return this.#attempts.size;
   }
 
-  get holdings(): Holding[] {
-    return [...this.#holdings.values()];
+  get inventories(): MasterInventory[] {
+    return [...this.#inventories.values()];
   }
 
   get handOvers(): HandOver[] {
@@ -102,18 +102,18 @@ export class JournalState {
   /** The slots that have moved to this master, or were about to, in the order of their moves. */
   sentTo(id: string): Entry[] {
     return [...this.#entries.values()].filter(
-      ({ legId }) => this.stateOf({ id: legId }).attempt.target.id === id,
+      ({ attemptId }) => this.stateOf({ id: attemptId }).attempt.target.id === id,
     );
   }
 
   /** The slots with keys that the attempt has sent without recording their names. */
   unnamedOf({ id }: MoveAttempt): Entry[] {
     return [...this.#entries.values()].filter(
-      ({ legId, fromOffset }) => legId === id && fromOffset !== undefined,
+      ({ attemptId, fromOffset }) => attemptId === id && fromOffset !== undefined,
     );
   }
 
-  protected apply(record: EvidenceRecord): void {
+  protected apply(record: JournalRecord): void {
     switch (record.type) {
       case 'leg': {
         const slots = this.#attempts.get(record.leg.id)?.slots ?? new SlotSet();
@@ -127,7 +127,7 @@ export class JournalState {
         break;
       }
       case 'holdings':
-        for (const holding of record.holdings) this.#holdings.set(holding.id, holding);
+        for (const inventory of record.holdings) this.#inventories.set(inventory.id, inventory);
         break;
       case 'slots':
         this.#applySlots(record.legId, record.slots);
@@ -165,11 +165,11 @@ export class JournalState {
     }
   }
 
-  #applySlots(legId: string, entries: readonly SlotEvidence[]): void {
-    const state = this.#attempts.get(legId);
+  #applySlots(attemptId: string, entries: readonly SlotRecord[]): void {
+    const state = this.#attempts.get(attemptId);
     for (const entry of state === undefined ? [] : entries) {
       state?.slots.add(entry.slot);
-      this.#entries.set(entry.slot, { ...entry, legId });
+      this.#entries.set(entry.slot, { ...entry, attemptId });
     }
   }
 }

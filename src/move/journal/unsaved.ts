@@ -10,14 +10,14 @@ import { makeFolder } from '../../core/make-folder.ts';
 import { tryParseJson } from '../../core/schema.ts';
 import { fieldSchemas } from '../../plan/field-schemas.ts';
 import type { SlotRange } from '../../protocol/slots/slot-set.ts';
-import { type Damage, damageSchema, type Holding, holdingSchema } from './records.ts';
+import { type Damage, damageSchema, inventorySchema, type MasterInventory } from './records.ts';
 
 /** How long a record is kept. By then, a server with the default save points has saved many times. */
 const keptForMs = 24 * 3600 * 1000;
 
 export interface Unsaved {
   readonly atMs: number;
-  readonly holding: Holding;
+  readonly inventory: MasterInventory;
   /** The nodes whose files may be the only ones with these keys. */
   readonly giverIds: readonly string[];
   /** True if the master has received the keys in a move, so that the next run must have it save. */
@@ -42,7 +42,7 @@ export class UnsavedFolder {
   read(nowMs: number): Unsaved[] {
     const { texts, count, flag, slots } = fieldSchemas();
     const schema = v.object({
-      ...{ atMs: count, holding: holdingSchema(), giverIds: texts },
+      ...{ atMs: count, inventory: inventorySchema(), giverIds: texts },
       ...{ mustSave: flag, reported: v.array(damageSchema()) },
       planned: v.optional(slots),
       latest: v.optional(v.object({ slots, keys: count })),
@@ -53,14 +53,14 @@ export class UnsavedFolder {
         [],
     );
     const old = all.filter(({ atMs }) => nowMs - atMs > keptForMs);
-    this.remove(old.map(({ holding }) => holding));
+    this.remove(old.map(({ inventory }) => inventory));
     return all.filter((one) => !old.includes(one));
   }
 
   write(unsaved: Unsaved): void {
     unlessSystemError(() => {
       makeFolder(this.#dir);
-      writeFileSync(this.pathOf(unsaved.holding), JSON.stringify(unsaved), { mode: 0o600 });
+      writeFileSync(this.pathOf(unsaved.inventory), JSON.stringify(unsaved), { mode: 0o600 });
     });
   }
 

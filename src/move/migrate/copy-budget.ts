@@ -9,7 +9,7 @@ import type { MoveSlots } from '../../plan/steps/move-slots.ts';
 import type { SlotSet } from '../../protocol/slots/slot-set.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import { hasAppendOnlyFile } from '../../protocol/text/info.ts';
-import type { Evidence } from '../journal/evidence.ts';
+import type { Journal } from '../journal/journal.ts';
 import type { MoveAttempt } from '../journal/records.ts';
 import { NotSaved, type Saving, saveTarget } from '../recovery/save-target.ts';
 
@@ -21,7 +21,7 @@ const leastFreeBytes = 2 ** 21;
 /** trib has a key in its memory several times while it copies it. */
 const largestCopyBytes = 2 ** 28;
 
-type BudgetContext = StepContext & { readonly evidence: Evidence };
+type BudgetContext = StepContext & { readonly journal: Journal };
 
 /** What the preflight has decided about the copies of a plan. */
 export interface Copying {
@@ -77,17 +77,17 @@ export class CopyBudget {
 
   /** The running attempts share evenly what the others leave of the budget. */
   shareOf(attempt: MoveAttempt, context: BudgetContext): number {
-    const { evidence } = context;
+    const { journal } = context;
     const total = this.#totalBytes(attempt, context);
     const running = Array.from(this.#running, (one) => one.attempt);
-    const heldBytes = evidence.batchBytesOf(evidence.copyingAttempts) - evidence.batchBytesOf(running);
+    const heldBytes = journal.batchBytesOf(journal.copyingAttempts) - journal.batchBytesOf(running);
     return Math.max(total - heldBytes, total / 2) / Math.max(1, running.length);
   }
 
   /** True if the copies so far would leave less than half of the budget to the moves that follow. */
   crowdsOutOthers(attempt: MoveAttempt, context: BudgetContext): boolean {
-    const { evidence } = context;
-    return evidence.batchBytesOf(evidence.copyingAttempts) >= this.#totalBytes(attempt, context) / 2;
+    const { journal } = context;
+    return journal.batchBytesOf(journal.copyingAttempts) >= this.#totalBytes(attempt, context) / 2;
   }
 
   /** True if a single batch of this size can be copied. */
@@ -107,7 +107,7 @@ export class CopyBudget {
     const { id } = attempt.target;
     if (noSave === true || !isWorthIt || this.#unsavingIds.has(id)) return 'skipped';
     try {
-      const keepsSnapshot = context.evidence.mayHaveLastCopy(attempt.target);
+      const keepsSnapshot = context.journal.mayHaveLastCopy(attempt.target);
       return await saveTarget(target, context, undefined, { keepsSnapshot });
     } catch (error) {
       if (!(error instanceof NotSaved)) throw error;
@@ -133,8 +133,8 @@ export class CopyBudget {
     );
   }
 
-  #totalBytes(attempt: MoveAttempt, { evidence, maxCopyBytes }: BudgetContext): number {
-    const onDisk = evidence.isOnDisk(attempt) ? this.#copying.diskBytes : undefined;
+  #totalBytes(attempt: MoveAttempt, { journal, maxCopyBytes }: BudgetContext): number {
+    const onDisk = journal.isOnDisk(attempt) ? this.#copying.diskBytes : undefined;
     return maxCopyBytes ?? onDisk ?? memoryBudgetBytes;
   }
 }

@@ -10,7 +10,7 @@ import { nameSlots, SlotSet } from '../../protocol/slots/slot-set.ts';
 import { askPresence, type SeenKey, unseen } from '../../survey/key-presence.ts';
 import { keyLines, type SlotKeys } from '../../transfer/keys-differ.ts';
 import { isBroken } from '../../transfer/migrate/migrate.ts';
-import { Evidence } from '../journal/evidence.ts';
+import { Journal } from '../journal/journal.ts';
 import type { Leftover } from '../journal/records.ts';
 
 /** What the source shows of a slot. */
@@ -21,13 +21,13 @@ export interface SlotOnSource {
 }
 
 export class Leftovers {
-  readonly #evidence: Evidence;
+  readonly #journal: Journal;
   /** Slots in which both masters had keys of which there is no record, as when trib was killed before the reply. */
   readonly #unrecorded = new SlotSet();
 
-  /** With the evidence of the run, they outlast a failover and the run itself. */
-  constructor(evidence = new Evidence()) {
-    this.#evidence = evidence;
+  /** With the journal of the run, they outlast a failover and the run itself. */
+  constructor(journal = new Journal()) {
+    this.#journal = journal;
   }
 
   /** Takes the slot right after and before the MIGRATE. Returns the keys of the batch that the source still has. */
@@ -50,18 +50,18 @@ export class Leftovers {
     const broken = isBroken(reply) ? stayed.map((key): Leftover => [database, key.latin1Slice()]) : [];
     const isUnchanged = ([db, name]: Leftover): boolean =>
       db !== database || !sent.has(name) || (onSource.has(name) && !isBroken(reply));
-    this.#set(slot, [...this.#evidence.leftoversIn(slot).filter(isUnchanged), ...broken]);
+    this.#set(slot, [...this.#journal.leftoversIn(slot).filter(isUnchanged), ...broken]);
     return stayed;
   }
 
   hasAny(slot: number): boolean {
-    return this.#evidence.leftoversIn(slot).length > 0;
+    return this.#journal.leftoversIn(slot).length > 0;
   }
 
   /** Returns a test of the keys of this slot and database. */
   among({ slot, database }: SlotKeys): (key: Buffer) => boolean {
     const names = new Set(
-      this.#evidence.leftoversIn(slot).flatMap(([db, name]) => (db === database ? name : [])),
+      this.#journal.leftoversIn(slot).flatMap(([db, name]) => (db === database ? name : [])),
     );
     return (key) => names.has(key.latin1Slice());
   }
@@ -75,7 +75,7 @@ export class Leftovers {
     { holder, owner }: { readonly holder: NodeClient; readonly owner?: NodeClient },
     { clock, emit }: Context,
   ): Promise<void> {
-    const keys = this.#evidence
+    const keys = this.#journal
       .leftoversIn(slot)
       .flatMap(([database, name]) => unseen([Buffer.from(name, 'latin1')], database));
     const { present, unknown } = await askPresence(holder, keys, clock, true);
@@ -105,12 +105,12 @@ export class Leftovers {
   }
 
   #set(slot: number, keys: readonly Leftover[]): void {
-    if (keys.length > 0 || this.hasAny(slot)) this.#evidence.setLeftovers(slot, keys);
+    if (keys.length > 0 || this.hasAny(slot)) this.#journal.setLeftovers(slot, keys);
   }
 }
 
 /** For a run that stops: another tool may finish these slots, and would not say so. */
-export function leftoverWarnings({ slotsWithLeftovers: slots }: Evidence): TribEvent[] {
+export function leftoverWarnings({ slotsWithLeftovers: slots }: Journal): TribEvent[] {
   if (slots.length === 0) return [];
   return [
     deletedKeysWarning(

@@ -18,18 +18,18 @@ import type { DeleteOldCopies, PutBack } from '../../plan/steps/recovery.ts';
 import type { NodeRef } from '../../plan/steps/step-kind.ts';
 import { type SlotRange, SlotSet } from '../../protocol/slots/slot-set.ts';
 import { isSameRun } from '../../protocol/text/history.ts';
-import type { Evidence } from '../journal/evidence.ts';
-import type { LeftEvidence } from '../journal/folder.ts';
-import { isEndedByAnother, isOfPlan, readEvidence, slotsOf } from '../journal/left.ts';
-import { blockedByUnfinished, folderOf, leftEvidence, unfinishedMove } from '../journal/open.ts';
+import type { LeftJournal } from '../journal/folder.ts';
+import type { Journal } from '../journal/journal.ts';
+import { isEndedByAnother, isOfPlan, readJournal, slotsOf } from '../journal/left.ts';
+import { blockedByUnfinished, folderOf, leftJournals, unfinishedMove } from '../journal/open.ts';
 import {
   attemptsIn,
   damageIn,
   handOversIn,
-  holdingsIn,
+  inventoriesIn,
   type Leftover,
   type MoveAttempt,
-  type Witness,
+  type ServerStats,
 } from '../journal/records.ts';
 import { examine } from '../verdict/examine.ts';
 import { byShards, failedAttempts, mastersOf } from '../verdict/observe-target.ts';
@@ -39,41 +39,41 @@ import { findOldCopies, oldCopiesLeft } from './old-copies.ts';
 import { erasedBy, refuseBesideUnsaved } from './unsaved-masters.ts';
 
 export interface EarlierRuns {
-  /** The evidence of earlier runs that this one continues. Without it, such evidence is only mentioned. */
-  readonly left?: readonly LeftEvidence[];
+  /** The journals of earlier runs that this one continues. Without them, such journals are only mentioned. */
+  readonly left?: readonly LeftJournal[];
   /** The masters to which an earlier run of the plan has moved slots. */
   readonly earlierTargets?: readonly NodeRef[];
   /** The plan that an earlier run of the request has left. This run restores its temporary settings. */
   readonly earlierPlan?: Plan;
   /** Journals of that run whose slots this plan moves again, and whose keys have just been found in place. */
-  readonly checked?: readonly LeftEvidence[];
+  readonly checked?: readonly LeftJournal[];
 }
 
 /** The journals of earlier runs that a run continues, and those that it replaces. */
 export interface Inherited {
-  readonly left: LeftEvidence[];
-  readonly superseded: LeftEvidence[];
+  readonly left: LeftJournal[];
+  readonly superseded: LeftJournal[];
 }
 
-/** Loads what earlier runs have left into the evidence of an approved plan. */
-export async function inheritEvidence(
-  evidence: Evidence,
+/** Loads what earlier runs have left into the journal of an approved plan. */
+export async function inheritJournal(
+  journal: Journal,
   plan: Plan,
   topology: Topology,
   context: Context & EarlierRuns,
 ): Promise<Inherited> {
   // Read the journals again: another run may have used them while this one waited for its approval.
-  const found = context.left?.length === 0 ? [] : leftEvidence(plan, topology, context);
+  const found = context.left?.length === 0 ? [] : leftJournals(plan, topology, context);
   const left = asPlanned(found, context.left ?? []);
   const others = found.filter((one) => left.every(({ path }) => path !== one.path));
   const superseded = others.filter(
     (one) => (!context.left || isChecked(one, context)) && isSuperseded(one, plan, topology, context),
   );
-  inheritLeftovers(found, plan, evidence);
+  inheritLeftovers(found, plan, journal);
   for (const handOver of superseded.flatMap(({ records }) => handOversIn(records)))
-    evidence.setHandOver(handOver);
-  await evidence.takeOver(left);
-  evidence.addEarlierTargets(
+    journal.setHandOver(handOver);
+  await journal.takeOver(left);
+  journal.addEarlierTargets(
     ...(context.earlierTargets ?? []),
     ...others
       .filter((one) => superseded.includes(one) || emptiesSource(plan, one, topology))
@@ -82,25 +82,25 @@ export async function inheritEvidence(
   );
   // Delete the superseded journals of other moves now. By them, keys that this plan moves back would look like old
   // copies.
-  evidence.folder?.forget(superseded.filter((one) => !isOfPlan(one, plan)));
+  journal.folder?.forget(superseded.filter((one) => !isOfPlan(one, plan)));
   return { left, superseded };
 }
 
 /** Selects the journals for which the plan was made, with the lookups of that time: clients may have deleted keys since. */
-function asPlanned(found: readonly LeftEvidence[], planned: readonly LeftEvidence[]): LeftEvidence[] {
+function asPlanned(found: readonly LeftJournal[], planned: readonly LeftJournal[]): LeftJournal[] {
   return found.flatMap((one) =>
     planned.filter(({ path }) => path === one.path).map(({ seen }) => ({ ...one, seen })),
   );
 }
 
 /** True if the plan erases the files of a source in this journal. They may have the only copy of unsaved keys. */
-function emptiesSource(plan: Plan, { records }: LeftEvidence, topology: Topology): boolean {
+function emptiesSource(plan: Plan, { records }: LeftJournal, topology: Topology): boolean {
   const ids = erasedBy(plan, topology);
   return attemptsIn(records).some(({ source }) => ids.includes(source.id));
 }
 
 /** The keys that broken MIGRATE commands may have left on both masters, by slot. */
-function leftoversOf({ records }: LeftEvidence): [number, readonly Leftover[]][] {
+function leftoversOf({ records }: LeftJournal): [number, readonly Leftover[]][] {
   const latest = new Map(
     records.flatMap((record) => (record.type === 'leftovers' ? [[record.slot, record.keys] as const] : [])),
   );
@@ -108,18 +108,18 @@ function leftoversOf({ records }: LeftEvidence): [number, readonly Leftover[]][]
 }
 
 /** Copies the leftovers in the plan's slots from earlier journals, also from those that the plan does not continue. */
-function inheritLeftovers(others: readonly LeftEvidence[], plan: Plan, evidence: Evidence): void {
+function inheritLeftovers(others: readonly LeftJournal[], plan: Plan, journal: Journal): void {
   const planned = slotsOfPlan(plan);
   for (const [slot, keys] of others.flatMap(leftoversOf))
-    if (planned.has(slot)) evidence.setLeftovers(slot, keys);
+    if (planned.has(slot)) journal.setLeftovers(slot, keys);
 }
 
 /**
- * True if no later run needs this evidence: the plan moves some of its slots again, and no failure has cost
+ * True if no later run needs this journal: the plan moves some of its slots again, and no failure has cost
  * keys since.
  */
-function isSuperseded(left: LeftEvidence, plan: Plan, topology: Topology, earlier: EarlierRuns): boolean {
-  const stands = ({ id, runId, replicationId }: Witness): boolean => {
+function isSuperseded(left: LeftJournal, plan: Plan, topology: Topology, earlier: EarlierRuns): boolean {
+  const stands = ({ id, runId, replicationId }: ServerStats): boolean => {
     const { role, view } = nodeById(topology, id) ?? {};
     const isSameStream = view?.replication.id === replicationId || view?.replication.former === undefined;
     return role === 'master' && isSameRun({ runId }, view) && isSameStream;
@@ -128,13 +128,13 @@ function isSuperseded(left: LeftEvidence, plan: Plan, topology: Topology, earlie
     slotsOf(left).within(slotsOfPlan(plan).ranges()).size > 0 &&
     leftoversOf(left).every(([slot]) => slotsOfPlan(plan).has(slot)) &&
     left.records.every(({ type }) => type !== 'damage' && type !== 'unclaimed') &&
-    holdingsIn(left.records).every((holding) => undoneElectionOf(holding, topology) === undefined) &&
+    inventoriesIn(left.records).every((inventory) => undoneElectionOf(inventory, topology) === undefined) &&
     (isChecked(left, earlier) ||
       attemptsIn(left.records).every(({ source, target }) => stands(source) && stands(target)))
   );
 }
 
-function isChecked({ path }: LeftEvidence, { checked = [] }: EarlierRuns): boolean {
+function isChecked({ path }: LeftJournal, { checked = [] }: EarlierRuns): boolean {
   return checked.some((one) => one.path === path);
 }
 
@@ -150,14 +150,14 @@ export async function* refuseBesideUnfinished(
 ): AsyncGenerator<TribEvent, void> {
   await refuseBesideUnsaved(plan, topology, context);
   if (operationTraits[plan.operation].followsLosses) return;
-  const left = leftEvidence(plan, topology, context).filter(
+  const left = leftJournals(plan, topology, context).filter(
     (one) =>
       !context.left?.some(({ path }) => path === one.path) && !isSuperseded(one, plan, topology, context),
   );
   const unfinished = await stillUnfinished(left, plan, topology, context);
   if (unfinished.length > 0) yield unfinishedMove(topology);
   const moves = stepsOf(plan.steps, 'move-slots');
-  const movesSlots = (one: LeftEvidence): boolean =>
+  const movesSlots = (one: LeftJournal): boolean =>
     moves.some(({ slots }) => slotsOf(one).within(slots).size > 0);
   // A reshard that is repeated finds its slots on the target, and must not call that a success.
   const isRepeated = plan.operation === 'reshard' && plan.steps.length === 0;
@@ -184,11 +184,11 @@ export async function* refuseBesideUnfinished(
 
 /** Leaves out the moves that somebody else has finished or undone. */
 export async function stillUnfinished(
-  left: readonly LeftEvidence[],
+  left: readonly LeftJournal[],
   plan: Plan,
   topology: Topology,
   context: Context,
-): Promise<LeftEvidence[]> {
+): Promise<LeftJournal[]> {
   const folder = folderOf(plan, context);
   if (folder === undefined) return [];
   return filterAsync(
@@ -202,7 +202,7 @@ export async function stillUnfinished(
  * key was lost, or has returned and was deleted. Throws a TribError ("unsafe").
  */
 export async function refuseRollBackBeforePutBack(
-  left: readonly LeftEvidence[],
+  left: readonly LeftJournal[],
   plan: Plan,
   topology: Topology,
   context: Context,
@@ -225,9 +225,9 @@ export async function refuseRollBackBeforePutBack(
   );
 }
 
-/** The steps that the evidence calls for. `spared`: slots that others are moving. Throws a TribError. */
+/** The steps that the journal calls for. `spared`: slots that others are moving. Throws a TribError. */
 export async function recoverySteps(
-  left: readonly LeftEvidence[],
+  left: readonly LeftJournal[],
   plan: Plan,
   topology: Topology,
   context: Context,
@@ -236,12 +236,12 @@ export async function recoverySteps(
   const folder = folderOf(plan, context);
   const keys = { lostKeys: 0, missingKeys: 0 };
   if (left.length === 0 || folder === undefined) return { putBacks: [], deletions: [], ...keys };
-  const evidence = await readEvidence(folder, left);
+  const journal = await readJournal(folder, left);
   const { pool, clock } = context;
   const [putBacks, doubtful]: [PutBack[], SlotRange[]] = [[], [...spared]];
   const slotsIn = (attempts: readonly MoveAttempt[]) =>
-    attempts.flatMap((attempt) => evidence.stateOf(attempt).slots.ranges());
-  for (const attempts of byShards(await failedAttempts(evidence.attempts, { evidence, pool }))) {
+    attempts.flatMap((attempt) => journal.stateOf(attempt).slots.ranges());
+  for (const attempts of byShards(await failedAttempts(journal.attempts, { journal, pool }))) {
     const masters = mastersOf(attempts[0], topology, pool);
     if (masters === undefined) {
       doubtful.push(...slotsIn(attempts));
@@ -250,7 +250,7 @@ export async function recoverySteps(
     const scenes = await Promise.all(
       attempts.map((attempt) => Scene.of(attempt, masters, { ...context, isPreview: true })),
     );
-    const fates = await examine(scenes, evidence).catch(evidence.unreadable);
+    const fates = await examine(scenes, journal).catch(journal.unreadable);
     doubtful.push(...fates.slots.ranges());
     keys.lostKeys += fates.of('lost')?.missing ?? 0;
     keys.missingKeys += fates.missing;
@@ -260,5 +260,5 @@ export async function recoverySteps(
     if (copies.keys > 0)
       putBacks.push({ kind: 'put-back', node: node, legIds: attempts.map(({ id }) => id), ...copies, ageMs });
   }
-  return { putBacks, deletions: await findOldCopies(evidence, doubtful, topology, pool), ...keys };
+  return { putBacks, deletions: await findOldCopies(journal, doubtful, topology, pool), ...keys };
 }

@@ -26,7 +26,7 @@ const electionMs = 5200;
 /** How long the master's writes are paused: for the election, plus the timeouts of the requests around it. */
 const writePauseMs = electionMs + 3 * answering.timeoutMs;
 
-type ElectionContext = Pick<MoveContext, 'pool' | 'clock' | 'evidence'>;
+type ElectionContext = Pick<MoveContext, 'pool' | 'clock' | 'journal'>;
 
 interface Election extends Failover {
   /** The slots of the master, in the view of the replica. */
@@ -70,7 +70,7 @@ export async function electAfterRestart(
  */
 export async function elect(
   election: Election,
-  { pool, clock, evidence }: ElectionContext,
+  { pool, clock, journal }: ElectionContext,
   writes: 'paused' | 'open' | 'failed',
 ): Promise<NodeLine[] | undefined> {
   const [master, replica] = [pool.at(election.master), pool.at(election.replica)];
@@ -93,10 +93,10 @@ export async function elect(
     until: (seen) => seen.hasWon && seen.isReplaced,
   });
   if (hasWon && (hasServed || !isReplaced))
-    recordVerdicts(evidence, [doubtOfElection('late-election', election)]);
+    recordVerdicts(journal, [doubtOfElection('late-election', election)]);
   // A replica that is frozen, or a proxy, can still have the command. One that is cut off may have won.
   if (!hasWon && writes !== 'failed' && (!isAnswered || lines.length === 0))
-    recordVerdicts(evidence, [doubtOfElection('open-election', election)]);
+    recordVerdicts(journal, [doubtOfElection('open-election', election)]);
   return hasWon ? [...lines] : undefined;
 }
 

@@ -38,7 +38,7 @@ export async function warnOfOldCopies(
   open: readonly number[],
   context: MoveContext,
 ): Promise<void> {
-  const attempt = context.evidence
+  const attempt = context.journal
     .attemptsOf(new SlotSet(open))
     .findLast((one) => idsOf([one.source, ...one.sourceReplicas]).includes(source.id));
   if (attempt === undefined || keepsAllWrites(await askChange(attempt.source, source, sourceInfo, context)))

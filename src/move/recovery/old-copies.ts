@@ -25,8 +25,8 @@ import { databasesOf } from '../../survey/databases.ts';
 import { askInfo, transfersOf } from '../../survey/removals.ts';
 import { countKeysBySlot, keysIn, listKeys } from '../../survey/slot-keys.ts';
 import type { MoveContext } from '../context.ts';
-import type { Evidence } from '../journal/evidence.ts';
-import type { EvidenceFolder } from '../journal/folder.ts';
+import type { JournalFolder } from '../journal/folder.ts';
+import type { Journal } from '../journal/journal.ts';
 import type { MoveAttempt } from '../journal/records.ts';
 import { deleteImported } from '../migrate/settle-copies.ts';
 import { setSlots, setStable } from '../protocol.ts';
@@ -50,24 +50,24 @@ function settledOf(slots: Iterable<number>, holder: Slots, owner: Slots): number
  * True if a key that the target lacks can only have been deleted by a client. After a failure of the target, or a MIGRATE from it,
  * a key on the source may be the only one. This run has watched its own attempts.
  */
-function hasKeptAll(attempt: MoveAttempt, info: InfoFields | undefined, evidence: Evidence): boolean {
+function hasKeptAll(attempt: MoveAttempt, info: InfoFields | undefined, journal: Journal): boolean {
   if (info === undefined || !isIntact(attempt.target, info)) return false;
   const sent = attempt.target.transfers?.sent ?? (attempt.isContinued === true ? undefined : 0);
-  return evidence.isOwn(attempt) || transfersOf(info).sent === sent;
+  return journal.isOwn(attempt) || transfersOf(info).sent === sent;
 }
 
 /**
  * Records the present transfer counters of this run's targets, so that a later run can see whether they have sent keys
  * since. The first reading does not suffice, because this run's own commands count too.
  */
-export async function recordTransfers(evidence: Evidence, pool: ClientPool): Promise<void> {
-  for (const attempt of evidence.attempts.filter((one) => evidence.isOwn(one))) {
-    const { unclaimed, position } = evidence.stateOf(attempt);
+export async function recordTransfers(journal: Journal, pool: ClientPool): Promise<void> {
+  for (const attempt of journal.attempts.filter((one) => journal.isOwn(one))) {
+    const { unclaimed, position } = journal.stateOf(attempt);
     // A new record would erase these, and the next run judges by them.
     if (unclaimed.size > 0 || position > 0) continue;
     const info = await askInfo(pool.at(attempt.target));
     if (info !== undefined && isIntact(attempt.target, info))
-      evidence.renewAttempt({ ...attempt, target: { ...attempt.target, transfers: transfersOf(info) } });
+      journal.renewAttempt({ ...attempt, target: { ...attempt.target, transfers: transfersOf(info) } });
   }
 }
 
@@ -77,15 +77,15 @@ export async function recordTransfers(evidence: Evidence, pool: ClientPool): Pro
  * nothing, and throws a TribError.
  */
 export async function findOldCopies(
-  evidence: Evidence,
+  journal: Journal,
   spared: readonly SlotRange[],
   topology: Topology,
   pool: ClientPool,
 ): Promise<DeleteOldCopies[]> {
-  const doubtful = [...evidence.reported, ...evidence.damage, ...(migrationsIn(topology) ?? [])];
+  const doubtful = [...journal.reported, ...journal.damage, ...(migrationsIn(topology) ?? [])];
   const free = SlotSet.fromRanges([...spared, ...doubtful.flatMap(({ slots }) => slots)]).complement();
   const steps: DeleteOldCopies[] = [];
-  for (const attempts of byShards(evidence.allAttempts)) {
+  for (const attempts of byShards(journal.allAttempts)) {
     const { source, target } = mastersOf(attempts[0], topology, pool)?.step ?? {};
     const [holder, owner] = [source, target].map((node) => node && nodeById(topology, node.id));
     if (
@@ -98,8 +98,8 @@ export async function findOldCopies(
       continue;
     const ofEarlierSource = attempts.filter((attempt) => !isSameRun(attempt.source, holder.view));
     const info = ofEarlierSource.length > 0 ? await askInfo(pool.at(target)) : undefined;
-    const earlier = ofEarlierSource.filter((attempt) => hasKeptAll(attempt, info, evidence));
-    const moved = free.within(earlier.flatMap((attempt) => evidence.stateOf(attempt).slots.ranges()));
+    const earlier = ofEarlierSource.filter((attempt) => hasKeptAll(attempt, info, journal));
+    const moved = free.within(earlier.flatMap((attempt) => journal.stateOf(attempt).slots.ranges()));
     const slots = settledOf(moved, holder, owner);
     if (slots.length === 0) continue;
     const counts = await countKeysBySlot(pool.at(source), slots);
@@ -142,10 +142,10 @@ export function oldCopiesLeft(steps: readonly DeleteOldCopies[], isRefusal = fal
  * a client has deleted them. Throws a TribError.
  */
 export async function deleteOldCopies(step: DeleteOldCopies, context: MoveContext): Promise<Outcome> {
-  const { evidence, random, emit } = context;
-  const aside = new SetAside((evidence.folder as EvidenceFolder).pathOfSetAside(random.hex(8)));
+  const { journal, random, emit } = context;
+  const aside = new SetAside((journal.folder as JournalFolder).pathOfSetAside(random.hex(8)));
   try {
-    return await deleteAll(step, aside, context).catch(evidence.unreadable);
+    return await deleteAll(step, aside, context).catch(journal.unreadable);
   } finally {
     unlessSystemError(() => aside.end());
     if (aside.count > 0)

@@ -173,7 +173,7 @@ export class Promotions {
     watched.isUndecided = info.get('loading') === '1';
     if (watched.isUndecided) return;
     const reading = readingOf(info);
-    this.#context.evidence.markReturned(
+    this.#context.journal.markReturned(
       watched.shard.master.id,
       reading.replicationId,
       changeOf({ ...reading, runId: watched.runId }, info),

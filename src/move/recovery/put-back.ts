@@ -12,7 +12,7 @@ import { keyLines } from '../../transfer/keys-differ.ts';
 import { nameOfKey } from '../../transfer/live/scope.ts';
 import type { MoveContext } from '../context.ts';
 import type { Masters } from '../journal/attempt.ts';
-import type { EvidenceFolder } from '../journal/folder.ts';
+import type { JournalFolder } from '../journal/folder.ts';
 import type { Batch, JournalKey } from '../journal/records.ts';
 import { refuseAny } from '../slot-commands.ts';
 import { isWithheld, mayBeDeleted, type Restore } from '../verdict/examine.ts';
@@ -42,11 +42,11 @@ export class Restorer {
    */
   readonly restore: Restore = async (sighting, fates, scene) => {
     const { batch, found } = sighting;
-    const { clock, evidence } = this.#context;
+    const { clock, journal } = this.#context;
     for (const [index, key] of batch.keys.entries())
       if (fates[index] !== 'kept' && isWithheld(batch, found[index], scene))
         this.#setAside(batch, key, found[index] === 'unconfirmed' ? 'unconfirmed' : 'changed');
-    if (!evidence.mayPutBack(batch.legId) || scene.mayHaveLeft(batch)) return { fates, found };
+    if (!journal.mayPutBack(batch.attemptId) || scene.mayHaveLeft(batch)) return { fates, found };
     const holder = scene.holderOf(batch.slot)?.in(batch.database);
     const nowMs = clock.nowMs();
     const lost = batch.keys.flatMap(({ name, copy }, index) => {
@@ -74,13 +74,13 @@ export class Restorer {
         this.#noteUnsure(batch, batch.keys[index] as JournalKey);
       after[index] = 'kept';
     }
-    if (lost.length > 0 && !found.includes('unseen')) evidence.recordPutBack(batch);
+    if (lost.length > 0 && !found.includes('unseen')) journal.recordPutBack(batch);
     return { fates: after, found: found.map((place) => (place === 'absent' ? 'present' : place)) };
   };
 
   /** Deletes the copies that were set aside. After a clean restart, they differ only because clients have changed the keys. */
   dropFiles(): void {
-    this.#context.evidence.folder?.remove(Array.from(this.#files.values(), ({ path }) => path));
+    this.#context.journal.folder?.remove(Array.from(this.#files.values(), ({ path }) => path));
     this.#files.clear();
   }
 
@@ -118,11 +118,11 @@ export class Restorer {
       this.#unsureNames.push(nameOfKey({ db: database, key: name.latin1Slice() }));
   }
 
-  #setAside({ database, legId }: Batch, { name, copy }: JournalKey, reason: Reason): void {
-    const { evidence, random } = this.#context;
-    const begin = () => new SetAside((evidence.folder as EvidenceFolder).pathOfSetAside(random.hex(8)));
+  #setAside({ database, attemptId }: Batch, { name, copy }: JournalKey, reason: Reason): void {
+    const { journal, random } = this.#context;
+    const begin = () => new SetAside((journal.folder as JournalFolder).pathOfSetAside(random.hex(8)));
     // Without a state folder there is no place for the file. The key then counts as missing, like one without a copy.
-    if (copy !== undefined && evidence.isOnDisk({ id: legId }))
+    if (copy !== undefined && journal.isOnDisk({ id: attemptId }))
       getOrAdd(this.#files, reason, begin).add(database, name, copy);
   }
 }

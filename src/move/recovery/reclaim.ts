@@ -29,12 +29,12 @@ const returnWithinMs = 7000;
 export async function reclaimSlots(
   { step, target }: { readonly step: Pick<MoveSlots, 'source' | 'target'>; readonly target: NodeClient },
   slots: readonly number[],
-  context: Pick<MoveContext, 'evidence' | 'pool' | 'clock'>,
+  context: Pick<MoveContext, 'journal' | 'pool' | 'clock'>,
 ): Promise<void> {
   if (slots.length === 0) return;
-  const { evidence } = context;
-  evidence.markSent(slots);
-  if (evidence.attempts.length > 0) evidence.recordUnclaimed(rangesOf(slots.toSorted((a, b) => a - b)));
+  const { journal } = context;
+  journal.markSent(slots);
+  if (journal.attempts.length > 0) journal.recordUnclaimed(rangesOf(slots.toSorted((a, b) => a - b)));
   const take = () => sendAll(target, commandsOf('reclaim', step, slots).commands);
   await takeGivenUp(step.target, slots, take, context);
 }
@@ -48,13 +48,13 @@ export async function refuseBesideOnlyCopy(
   { step, target }: { readonly step: MoveSlots; readonly target: NodeClient },
   lines: readonly NodeLine[],
   slots: readonly number[],
-  { pool, clock, evidence }: Pick<MoveContext, 'pool' | 'clock' | 'evidence'>,
+  { pool, clock, journal }: Pick<MoveContext, 'pool' | 'clock' | 'journal'>,
 ): Promise<void> {
   for (const line of lines.filter(({ id }) => step.formerIds?.includes(id))) {
     const former = pool.at(peerOfLine(line));
     const given = new SlotSet(slots).within(line.slots);
     if (given.size === 0 || sumOf(await countKeys(target, [...given])) > 0) continue;
-    const mayReturn = evidence.handOvers.some((handOver) => handOver.target.id === line.id);
+    const mayReturn = journal.handOvers.some((handOver) => handOver.target.id === line.id);
     const own = await poll(() => fetchOwnNode(former, answering).catch(ifFailed(undefined)), {
       clock,
       timeoutMs: mayReturn ? returnWithinMs : 0,

@@ -77,10 +77,11 @@ export async function recover(
 
   // The target now lists the present source as the owner of all half-moved slots. Expect no keys of replaced masters
   // any more, unless one was back before its successor was elected, which may then have copied it.
-  const replaced = context.evidence.holdings.filter(
-    ({ id, keys }) => keys > 0 && step.formerIds?.includes(id) && !context.evidence.hasReturned(id),
+  const replaced = context.journal.inventories.filter(
+    ({ id, keys }) => keys > 0 && step.formerIds?.includes(id) && !context.journal.hasReturned(id),
   );
-  if (replaced.length > 0) context.evidence.setHoldings(replaced.map((holding) => ({ ...holding, keys: 0 })));
+  if (replaced.length > 0)
+    context.journal.setInventories(replaced.map((inventory) => ({ ...inventory, keys: 0 })));
   await drive('half-open');
 
   // The target now imports all half-moved slots, so their keys can be looked up. Do that before the source redirects
@@ -117,10 +118,10 @@ export async function recover(
 
   // The slots in `states` are now recovered. Judge finished attempts too: this failure may have cost keys of earlier
   // steps, and another target may have failed while no run was watching.
-  const { evidence } = context;
+  const { journal } = context;
   if (
-    failedIn(ends, evidence.attempts, context).length > 0 ||
-    evidence.attempts.some((attempt) => !evidence.isOwn(attempt))
+    failedIn(ends, journal.attempts, context).length > 0 ||
+    journal.attempts.some((attempt) => !journal.isOwn(attempt))
   )
     await reviewTargets(context, 'finished');
   if (doubtful.length > 0) {
@@ -148,11 +149,11 @@ async function closedWithKeys(
   states: ReadonlyMap<number, SlotState>,
   context: MoveContext,
 ): Promise<number[]> {
-  const { evidence } = context;
-  const closed = failedIn(ends, evidence.attempts, context)
+  const { journal } = context;
+  const closed = failedIn(ends, journal.attempts, context)
     .filter(({ engine }) => engine !== 'atomic')
     .flatMap((attempt) =>
-      [...evidence.stateOf(attempt).slots].filter((slot) => states.get(slot) === 'stable'),
+      [...journal.stateOf(attempt).slots].filter((slot) => states.get(slot) === 'stable'),
     );
   return closed.length === 0 ? [] : [...(await countKeysBySlot(ends.target, closed)).keys()];
 }
@@ -177,13 +178,13 @@ async function possibleCopiesOf(
   { source, target, sourceInfo, targetInfo }: Ends,
   views: Views,
   states: ReadonlyMap<number, SlotState>,
-  { evidence }: MoveContext,
+  { journal }: MoveContext,
 ): Promise<HiddenKeys[]> {
   const [ofSource, ofTarget] = [ownLineOf(views.source), ownLineOf(views.target)];
   if (ofSource === undefined || ofTarget === undefined) return [];
   const holder = { client: target, own: ofTarget, info: targetInfo };
   const owner = { client: source, own: ofSource, info: sourceInfo };
-  return findPossibleCopies(holder, owner, states.keys(), evidence.journaled);
+  return findPossibleCopies(holder, owner, states.keys(), journal.journaled);
 }
 
 /** Replaced masters that have not become replicas yet. */

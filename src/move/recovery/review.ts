@@ -16,7 +16,7 @@ import type { Ends } from '../ends.ts';
 import { EndChanged } from '../ends.ts';
 import type { Masters } from '../journal/attempt.ts';
 import { beginAttempt } from '../journal/attempt.ts';
-import type { Evidence } from '../journal/evidence.ts';
+import type { Journal } from '../journal/journal.ts';
 import type { HandOver, MoveAttempt } from '../journal/records.ts';
 import type { SlotState } from '../protocol.ts';
 import { isTaken } from '../protocol.ts';
@@ -41,8 +41,8 @@ import { Restorer } from './put-back.ts';
 
 const answering = { timeoutMs: 1000 };
 
-export function recordVerdicts(evidence: Evidence, verdicts: readonly FailureVerdict[]): void {
-  for (const verdict of verdicts) evidence.recordDamage(inWords(verdict));
+export function recordVerdicts(journal: Journal, verdicts: readonly FailureVerdict[]): void {
+  for (const verdict of verdicts) journal.recordDamage(inWords(verdict));
 }
 
 /** False for the states in which servers hide or refuse a slot's keys. Such attempts are judged once the move continues. */
@@ -53,7 +53,7 @@ const isVisible = (state: SlotState): boolean => state !== 'half-open' && state 
  * the masters from `ends` without a survey, because clients are waiting. Throws a TribError.
  */
 export async function reviewSlots(ends: Ends, slots: SlotSet, context: MoveContext): Promise<void> {
-  const attempts = failedIn(ends, context.evidence.attemptsOf(slots), context);
+  const attempts = failedIn(ends, context.journal.attemptsOf(slots), context);
   if (attempts.length > 0) await reviewTarget(attempts, ends, () => true, context);
 }
 
@@ -65,9 +65,9 @@ export async function reviewTargets(
   context: MoveContext,
   which: 'all' | 'finished' = 'all',
 ): Promise<MoveAttempt[]> {
-  const { evidence, failovers } = context;
+  const { journal, failovers } = context;
   const isReady = (state: SlotState): boolean => isVisible(state) && (which === 'all' || isTaken(state));
-  const failed = await failedAttempts(evidence.attempts, context);
+  const failed = await failedAttempts(journal.attempts, context);
   for (const attempts of byShards(failed)) {
     const [{ source, target }] = attempts;
     const topology = await failovers.surveyFor({ kind: 'move-slots', source, target, slots: [] }, context);
@@ -82,7 +82,7 @@ export async function reviewTargets(
  * the users that were in no file.
  */
 export async function warnOfUnjudged(context: MoveContext): Promise<void> {
-  for (const [{ source, target }] of byShards(await failedAttempts(context.evidence.attempts, context)))
+  for (const [{ source, target }] of byShards(await failedAttempts(context.journal.attempts, context)))
     context.emit(
       doubtWarning(
         'unchecked-target',
@@ -92,8 +92,8 @@ export async function warnOfUnjudged(context: MoveContext): Promise<void> {
 }
 
 /** True if the attempt has not been ended, continued or left to `trib resume`. */
-function isOpen(attempt: MoveAttempt, { evidence }: MoveContext): boolean {
-  return evidence.attempts.includes(attempt) && !evidence.isLeftToResume(attempt);
+function isOpen(attempt: MoveAttempt, { journal }: MoveContext): boolean {
+  return journal.attempts.includes(attempt) && !journal.isLeftToResume(attempt);
 }
 
 /**
@@ -106,12 +106,12 @@ function reviewTarget(
   isReady: (state: SlotState) => boolean,
   context: MoveContext,
 ): Promise<void> {
-  const { evidence, failovers, plan, emit } = context;
-  return evidence.reviewInTurn(async () => {
+  const { journal, failovers, plan, emit } = context;
+  return journal.reviewInTurn(async () => {
     // Another step may have judged them meanwhile.
     const attempts = given.filter((attempt) => isOpen(attempt, context));
     const scenes = (await Promise.all(attempts.map((attempt) => Scene.of(attempt, masters, context)))).filter(
-      ({ attempt, stateOf }) => [...evidence.stateOf(attempt).slots].every((slot) => isReady(stateOf(slot))),
+      ({ attempt, stateOf }) => [...journal.stateOf(attempt).slots].every((slot) => isReady(stateOf(slot))),
     );
     const scene = scenes.find(({ shown }) => !keepsAllWrites(shown.change)) ?? scenes[0];
     if (scene === undefined) return;
@@ -122,14 +122,14 @@ function reviewTarget(
 
     // The copies can take gigabytes, so each batch is put back as it is looked up.
     const restorer = new Restorer(context);
-    const fates = await examine(scenes, evidence, restorer.restore)
+    const fates = await examine(scenes, journal, restorer.restore)
       .then((found) => {
         if (looksLikeCleanRestart({ attempt: scene.attempt, change: scene.shown.change, fates: found }))
           restorer.dropFiles();
         return found;
       })
       .finally(() => restorer.end(masters))
-      .catch(evidence.unreadable);
+      .catch(journal.unreadable);
     await scene.refuseChanged();
     const isDurable = scenes.every(({ attempt }) => attempt.engine === 'durable');
     const seen = await observeTarget(
@@ -141,20 +141,20 @@ function reviewTarget(
     if (lacksCopies(seen) && plan.steps.length > 0)
       emit(warning(copyFilesNow(scene.attempt, isCutOff(scene.attempt, context))));
 
-    const { verdicts, next } = assess(evidence, seen);
-    if (next === 'leave to resume') return leaveToResume(evidence, scenes, verdicts);
-    recordVerdicts(evidence, verdicts);
+    const { verdicts, next } = assess(journal, seen);
+    if (next === 'leave to resume') return leaveToResume(journal, scenes, verdicts);
+    recordVerdicts(journal, verdicts);
     for (const one of scenes) await continueAttempt(one, context);
   });
 }
 
 function leaveToResume(
-  evidence: Evidence,
+  journal: Journal,
   failed: readonly { readonly attempt: MoveAttempt }[],
   verdicts: readonly FailureVerdict[],
 ): void {
   const damage = verdicts.map(inWords);
-  for (const { attempt } of failed) evidence.leaveToResume(attempt, damage);
+  for (const { attempt } of failed) journal.leaveToResume(attempt, damage);
 }
 
 /**
@@ -162,24 +162,24 @@ function leaveToResume(
  * too before it has saved, and is then judged from this point. Ends the attempt if the target's shard is gone.
  */
 async function continueAttempt(scene: Scene, context: MoveContext): Promise<void> {
-  const { evidence } = context;
+  const { journal } = context;
   const { attempt, masters } = scene;
-  if (masters.isGone === true) return evidence.end(attempt);
-  const entries = evidence.unnamedOf(attempt).filter(({ slot }) => !scene.isAway(slot));
+  if (masters.isGone === true) return journal.end(attempt);
+  const entries = journal.unnamedOf(attempt).filter(({ slot }) => !scene.isAway(slot));
   const counts = await scene.count(entries.map(({ slot }) => slot));
   const { target, targetReplicas } = await beginAttempt(masters, attempt.engine, context);
   // Leave the counters of an inherited attempt unknown: the former master may have sent keys while no run was watching.
-  const transfers = evidence.isOwn(attempt) ? target.transfers : undefined;
+  const transfers = journal.isOwn(attempt) ? target.transfers : undefined;
   const continued = { ...attempt, target: { ...target, transfers }, targetReplicas, isContinued: true };
-  evidence.renewAttempt(continued);
-  const renewed = evidence
+  journal.renewAttempt(continued);
+  const renewed = journal
     .unnamedOf(attempt)
     .map(({ slot, keys }) =>
       scene.isAway(slot)
         ? { slot, keys }
         : { slot, keys: Math.min(keys, counts.get(slot) ?? 0), fromOffset: 0, toOffset: target.offset },
     );
-  evidence.record(continued, renewed);
+  journal.record(continued, renewed);
 }
 
 /**
@@ -187,25 +187,25 @@ async function continueAttempt(scene: Scene, context: MoveContext): Promise<void
  * `isFinal`: this run assigns none, so it leaves them to `trib resume`. Throws no TribError.
  */
 export async function reviewOwners(context: MoveContext, isFinal: boolean): Promise<void> {
-  const { evidence } = context;
+  const { journal } = context;
   const review = async (attempt: MoveAttempt): Promise<void> => {
     const seen = await observeOwners(attempt, context).catch(ifFailed(undefined));
     if (seen === undefined) return;
-    const { verdicts, unclaimed = [] } = assess(evidence, seen);
-    evidence.recordUnclaimed(rangesOf(unclaimed));
-    if (isFinal) leaveToResume(evidence, [seen], verdicts);
+    const { verdicts, unclaimed = [] } = assess(journal, seen);
+    journal.recordUnclaimed(rangesOf(unclaimed));
+    if (isFinal) leaveToResume(journal, [seen], verdicts);
   };
-  await Promise.all(evidence.attempts.filter(({ isReturn }) => isReturn !== true).map(review));
+  await Promise.all(journal.attempts.filter(({ isReturn }) => isReturn !== true).map(review));
 }
 
 /** Runs the final `reviewMaster` for each master of the plan that had keys and answers. Throws a TribError. */
 export async function reviewMasters(context: MoveContext): Promise<void> {
-  const { evidence, pool } = context;
-  const holdings = evidence.holdings.filter(({ keys }) => keys > 0);
+  const { journal, pool } = context;
+  const inventories = journal.inventories.filter(({ keys }) => keys > 0);
   const infos = await Promise.all(
-    holdings.map((node) => pool.at(node).info('default', answering).catch(ifFailed(undefined))),
+    inventories.map((node) => pool.at(node).info('default', answering).catch(ifFailed(undefined))),
   );
-  for (const [at, { id }] of holdings.entries()) await reviewMaster(id, infos[at], context, true);
+  for (const [at, { id }] of inventories.entries()) await reviewMaster(id, infos[at], context, true);
 }
 
 /**
@@ -218,21 +218,21 @@ export async function reviewMaster(
   context: MoveContext,
   isFinal = false,
 ): Promise<void> {
-  const { evidence, failovers } = context;
-  const before = evidence.holdings.find((holding) => holding.id === id);
+  const { journal, failovers } = context;
+  const before = journal.inventories.find((inventory) => inventory.id === id);
   if (before === undefined || info === undefined || !hasRestarted(before, info)) return;
   const renewed = { ...before, ...readingOf(info) };
-  if (evidence.isUnsaved(id) && info.get('role') !== 'slave') await failovers.deposes(before, renewed.runId);
+  if (journal.isUnsaved(id) && info.get('role') !== 'slave') await failovers.deposes(before, renewed.runId);
   const seen = await observeMaster(before, info, context);
   // Another step may have examined it meanwhile.
-  if (seen === undefined || !evidence.holdings.includes(before)) return;
-  if (seen !== 'replaced') evidence.markRestarted(id);
-  if (typeof seen === 'string') return isFinal ? evidence.setHoldings([renewed]) : undefined;
-  const { verdicts } = assess(evidence, seen);
-  recordVerdicts(evidence, verdicts);
-  // Without a finding, keep the old holding and count again at the end: old copies in open slots can hide a small loss.
+  if (seen === undefined || !journal.inventories.includes(before)) return;
+  if (seen !== 'replaced') journal.markRestarted(id);
+  if (typeof seen === 'string') return isFinal ? journal.setInventories([renewed]) : undefined;
+  const { verdicts } = assess(journal, seen);
+  recordVerdicts(journal, verdicts);
+  // Without a finding, keep the old inventory and count again at the end: old copies in open slots can hide a small loss.
   if (verdicts.length > 0 || seen.isUnsaved || isFinal)
-    evidence.setHoldings([{ ...renewed, keys: seen.found }]);
+    journal.setInventories([{ ...renewed, keys: seen.found }]);
 }
 
 /**
@@ -241,30 +241,30 @@ export async function reviewMaster(
  */
 export async function reviewMigrations(
   context: MoveContext,
-  { handOvers = context.evidence.handOvers, isLast = false } = {},
+  { handOvers = context.journal.handOvers, isLast = false } = {},
 ): Promise<void> {
-  const { evidence } = context;
+  const { journal } = context;
   const pool = context.pool.withoutRetries();
   const review = async (handOver: HandOver): Promise<void> => {
     const {
       verdicts,
       next,
       unclaimed = [],
-    } = assess(evidence, await observeMigration(handOver, isLast, pool));
-    const unjudged = evidence.markSent(unclaimed);
-    if (unjudged.length > 0) evidence.recordUnclaimed(new SlotSet(unjudged).ranges());
+    } = assess(journal, await observeMigration(handOver, isLast, pool));
+    const unjudged = journal.markSent(unclaimed);
+    if (unjudged.length > 0) journal.recordUnclaimed(new SlotSet(unjudged).ranges());
     // Another step may have judged it meanwhile.
-    if (next !== 'go on' || !evidence.handOvers.some(({ id }) => id === handOver.id)) return;
-    recordVerdicts(evidence, verdicts);
-    evidence.endHandOver(handOver.id);
+    if (next !== 'go on' || !journal.handOvers.some(({ id }) => id === handOver.id)) return;
+    recordVerdicts(journal, verdicts);
+    journal.endHandOver(handOver.id);
   };
   await Promise.all(handOvers.map(review)).finally(() => pool.close());
 }
 
-export function reviewElections(evidence: Evidence, topology: Topology): void {
-  for (const before of evidence.holdings) {
-    const { verdicts } = assess(evidence, { of: 'election', before, topology });
-    recordVerdicts(evidence, verdicts);
-    if (verdicts.length > 0) evidence.dropStatistics(before.id);
+export function reviewElections(journal: Journal, topology: Topology): void {
+  for (const before of journal.inventories) {
+    const { verdicts } = assess(journal, { of: 'election', before, topology });
+    recordVerdicts(journal, verdicts);
+    if (verdicts.length > 0) journal.dropStatistics(before.id);
   }
 }

@@ -1,4 +1,4 @@
-/** Ends the evidence of a run: finds out whether a failure has cost keys, and has the targets save the others. */
+/** Ends the journal of a run: finds out whether a failure has cost keys, and has the targets save the others. */
 
 import { ConnectionLost, ifFailed } from '../../client/command.ts';
 import { peerOfLine } from '../../client/peer.ts';
@@ -25,8 +25,8 @@ import { fetchNodes, fetchOwnNode } from '../../survey/cluster-nodes.ts';
 import { survey } from '../../survey/survey.ts';
 import type { MoveContext } from '../context.ts';
 import { EndChanged } from '../ends.ts';
-import { holdingInInfo } from '../journal/holdings.ts';
-import { type Holding, type MoveAttempt, membersOf } from '../journal/records.ts';
+import { inventoryInInfo } from '../journal/inventories.ts';
+import { type MasterInventory, type MoveAttempt, membersOf } from '../journal/records.ts';
 import { failedAttempts } from '../verdict/observe-target.ts';
 import { findOldCopies, oldCopiesLeft, recordTransfers } from './old-copies.ts';
 import { reviewElections, reviewMasters, reviewMigrations, reviewOwners, reviewTargets } from './review.ts';
@@ -45,7 +45,7 @@ const replicasWithinMs = 200;
 export async function putBack(step: PutBack, context: MoveContext): Promise<Outcome> {
   // The review judges all failed targets at once, and would leave those of the later steps to another run.
   for (const { legIds } of [step, ...stepsOf(context.plan.steps, 'put-back')])
-    for (const id of legIds) context.evidence.allowPutBack(id);
+    for (const id of legIds) context.journal.allowPutBack(id);
   await reviewTargets(context, 'finished');
   return 'done';
 }
@@ -55,12 +55,12 @@ export async function putBack(step: PutBack, context: MoveContext): Promise<Outc
  * about to empty a node and its replicas, whose files may be the last copy, so any damage stops it. Throws a TribError.
  */
 export async function secureMoves(context: MoveContext, erasesFiles: boolean): Promise<void> {
-  const { evidence } = context;
-  let [unjudged, settled, unsaved]: [MoveAttempt[], MoveAttempt[], Holding[]] = [[], [], []];
+  const { journal } = context;
+  let [unjudged, settled, unsaved]: [MoveAttempt[], MoveAttempt[], MasterInventory[]] = [[], [], []];
   await reviewMigrations(context, { isLast: true });
   await reviewEarlierElections(context);
   await reviewOwners(context, true);
-  for (let round = 1; evidence.attempts.length + evidence.earlierTargets.length > 0; round++) {
+  for (let round = 1; journal.attempts.length + journal.earlierTargets.length > 0; round++) {
     try {
       unjudged = await reviewTargets(context);
       await followEarlierTargets(context, round > 1);
@@ -71,13 +71,13 @@ export async function secureMoves(context: MoveContext, erasesFiles: boolean): P
     }
   }
   await reviewMasters(context);
-  evidence.addUnsaved(unsaved);
+  journal.addUnsaved(unsaved);
   const oldCopies = await oldCopiesOf(context, unjudged);
   // Keep the attempts open if old copies remain: the run that deletes those must check that the targets still have the
   // keys.
-  if (oldCopies.length > 0) await recordTransfers(evidence, context.pool);
-  else for (const attempt of settled) evidence.end(attempt);
-  if (erasesFiles && evidence.damage.length > 0)
+  if (oldCopies.length > 0) await recordTransfers(journal, context.pool);
+  else for (const attempt of settled) journal.end(attempt);
+  if (erasesFiles && journal.damage.length > 0)
     throw new TribError(
       'failed',
       'No further node is removed or reset, because its files may have keys that are missing now.',
@@ -90,32 +90,32 @@ export async function secureMoves(context: MoveContext, erasesFiles: boolean): P
  * them. `hasFailure`: a target has not answered, so all are checked.
  */
 async function followEarlierTargets(context: MoveContext, hasFailure: boolean): Promise<void> {
-  const { evidence, failovers, plan, pool } = context;
+  const { journal, failovers, plan, pool } = context;
   if (stepsOf(plan.steps, 'take-over').length > 0) return;
-  for (const [at, target] of evidence.earlierTargets.entries()) {
+  for (const [at, target] of journal.earlierTargets.entries()) {
     if (!hasFailure && !pool.directory.replaced.has(target.id)) continue;
     const topology = await failovers.surveyFor(
       { kind: 'move-slots', source: target, target, slots: [] },
       context,
     );
-    evidence.replaceEarlierTarget(at, masterNow(target, topology, shardsIn(plan)));
+    journal.replaceEarlierTarget(at, masterNow(target, topology, shardsIn(plan)));
   }
 }
 
 /** Looks for undone elections if this run continues an earlier one: a master that was replaced before may have returned since. */
-async function reviewEarlierElections({ evidence, pool }: MoveContext): Promise<void> {
-  const inherited = evidence.allAttempts.filter((attempt) => !evidence.isOwn(attempt));
+async function reviewEarlierElections({ journal, pool }: MoveContext): Promise<void> {
+  const inherited = journal.allAttempts.filter((attempt) => !journal.isOwn(attempt));
   if (inherited.length === 0) return;
   const seeds = distinctNodes(inherited.flatMap(membersOf)).map(({ address }) => address);
   const quickPool = pool.withoutRetries();
-  reviewElections(evidence, await survey(quickPool, seeds, answering).finally(() => quickPool.close()));
+  reviewElections(journal, await survey(quickPool, seeds, answering).finally(() => quickPool.close()));
 }
 
 /** True if the error may mean that a target has failed. A timeout can too, because a machine that dies closes no connection. */
 async function isOfFailedTarget(error: unknown, context: MoveContext): Promise<boolean> {
   if (error instanceof ConnectionLost) return true;
   const isSilence = error instanceof TribError && error.code === 'timeout';
-  return isSilence && (await failedAttempts(context.evidence.attempts, context)).length > 0;
+  return isSilence && (await failedAttempts(context.journal.attempts, context)).length > 0;
 }
 
 /**
@@ -126,33 +126,33 @@ async function settleAll(
   context: MoveContext,
   unjudged: readonly MoveAttempt[],
   erasesFiles: boolean,
-): Promise<{ settled: MoveAttempt[]; unsaved: Holding[] }> {
-  const { evidence } = context;
-  const [settled, unsaved]: [MoveAttempt[], Holding[]] = [[], []];
+): Promise<{ settled: MoveAttempt[]; unsaved: MasterInventory[] }> {
+  const { journal } = context;
+  const [settled, unsaved]: [MoveAttempt[], MasterInventory[]] = [[], []];
   // Only `trib fix` goes on beside an unjudged attempt, because it may still have to give that target a successor.
   if (unjudged[0] !== undefined && !operationTraits[context.plan.operation].followsLosses)
     throw notCounted(unjudged[0]);
-  const attempts = evidence.attempts.filter(
-    (attempt) => !evidence.isLeftToResume(attempt) && !unjudged.includes(attempt),
+  const attempts = journal.attempts.filter(
+    (attempt) => !journal.isLeftToResume(attempt) && !unjudged.includes(attempt),
   );
-  const targets = distinctNodes([...evidence.earlierTargets, ...attempts.map(({ target }) => target)]);
+  const targets = distinctNodes([...journal.earlierTargets, ...attempts.map(({ target }) => target)]);
   const disks = new Map<string, Disk>();
   const settleOne = async (target: NodeRef): Promise<void> => {
     const own = attempts.filter((attempt) => attempt.target.id === target.id);
     const disk = getOrAdd(disks, target.address.host, () => new Disk());
     const hasKeys =
-      (own.some((attempt) => evidence.hasSent(attempt)) && !(await areCancelled(own, target, context))) ||
-      evidence.earlierTargets.some(({ id }) => id === target.id);
-    // Read the holding before `settle` checks that the target is unchanged, so that no restart goes unnoticed in
+      (own.some((attempt) => journal.hasSent(attempt)) && !(await areCancelled(own, target, context))) ||
+      journal.earlierTargets.some(({ id }) => id === target.id);
+    // Read the inventory before `settle` checks that the target is unchanged, so that no restart goes unnoticed in
     // between.
     const saving = hasKeys ? await save(target, { erasesFiles, disk }, context) : 'saved';
     // Ctrl-C does not wait for the save, so the copies stay for the run that finishes the move.
     const keepsCopies =
       saving === 'interrupted' &&
-      own.some((attempt) => attempt.engine === 'durable' && evidence.isOnDisk(attempt));
+      own.some((attempt) => attempt.engine === 'durable' && journal.isOnDisk(attempt));
     if (saving !== 'saved' && !keepsCopies) unsaved.push(...(await volatileHoldingOf(target, context)));
     const ended = own.length > 0 ? await settle(target, own, context) : [];
-    if (keepsCopies) evidence.keepCopiesForResume();
+    if (keepsCopies) journal.keepCopiesForResume();
     else settled.push(...ended);
   };
   // The owners of rolled-back slots save first. Until then, only the snapshot of the former target has those keys.
@@ -161,7 +161,7 @@ async function settleAll(
   );
   for (const some of [owners, targets.filter((target) => !owners.includes(target))])
     await allReported(some.map(settleOne), context);
-  evidence.clearEarlierTargets();
+  journal.clearEarlierTargets();
   return { settled, unsaved };
 }
 
@@ -169,25 +169,25 @@ async function settleAll(
 async function areCancelled(
   attempts: readonly MoveAttempt[],
   target: NodeRef,
-  { evidence, pool, signal }: MoveContext,
+  { journal, pool, signal }: MoveContext,
 ): Promise<boolean> {
-  if (!signal.aborted || evidence.handOvers.length > 0 || attempts.some(({ engine }) => engine !== 'atomic'))
+  if (!signal.aborted || journal.handOvers.length > 0 || attempts.some(({ engine }) => engine !== 'atomic'))
     return false;
   const own = await fetchOwnNode(pool.at(target));
   return (
-    isMaster(own) && attempts.every((attempt) => evidence.stateOf(attempt).slots.within(own.slots).size === 0)
+    isMaster(own) && attempts.every((attempt) => journal.stateOf(attempt).slots.within(own.slots).size === 0)
   );
 }
 
-/** Returns the holding of a master that a restart would cost keys, or nothing if it has an append only file. */
-async function volatileHoldingOf(node: NodeRef, { pool }: MoveContext): Promise<Holding[]> {
+/** Returns the inventory of a master that a restart would cost keys, or nothing if it has an append only file. */
+async function volatileHoldingOf(node: NodeRef, { pool }: MoveContext): Promise<MasterInventory[]> {
   const client = pool.at(node);
   const [info, lines] = await Promise.all([client.info(), fetchNodes(client)]);
   if (hasAppendOnlyFile(info)) return [];
   const replicas = lines
     .filter(({ masterId }) => masterId === node.id)
     .map((line) => ({ ...peerOfLine(line), busPort: line.busPort }));
-  return [holdingInInfo(node, info, ownLineOf(lines)?.slots ?? [], replicas)];
+  return [inventoryInInfo(node, info, ownLineOf(lines)?.slots ?? [], replicas)];
 }
 
 /** Throws the first error when all tasks have ended. Each other target may need the operator too, so its error is a warning. */
@@ -221,10 +221,10 @@ async function settle(
   attempts: readonly MoveAttempt[],
   context: MoveContext,
 ): Promise<MoveAttempt[]> {
-  const { evidence, pool, guards } = context;
+  const { journal, pool, guards } = context;
   const target = pool.at(node);
   // Wait for replicas only after continued or inherited attempts. The others have waited before their slots closed.
-  if (attempts.some((attempt) => attempt.isContinued === true || !evidence.isOwn(attempt)))
+  if (attempts.some((attempt) => attempt.isContinued === true || !journal.isOwn(attempt)))
     await guards.of(target).settle(context);
   const replicas = distinctNodes(attempts.flatMap(({ targetReplicas }) => targetReplicas));
   const linesOf = (replica: NodeRef) =>
@@ -249,7 +249,7 @@ async function settle(
   if (!attempts.every((attempt) => isIntact(attempt.target, info)))
     throw new EndChanged(`${nameOfRef(node)} has failed over or restarted.`);
   return attempts.filter(
-    (attempt) => !own?.importing.some(({ slot }) => evidence.stateOf(attempt).slots.has(slot)),
+    (attempt) => !own?.importing.some(({ slot }) => journal.stateOf(attempt).slots.has(slot)),
   );
 }
 
@@ -269,7 +269,7 @@ async function save(
       pool.at(node),
       { ...context, signal: isUnapproved ? AbortSignal.abort() : signal },
       disk,
-      { keepsSnapshot: context.evidence.mayHaveLastCopy(node), erasesFiles },
+      { keepsSnapshot: context.journal.mayHaveLastCopy(node), erasesFiles },
     );
     if (saving !== 'interrupted') return saving;
     emit(
@@ -326,8 +326,8 @@ async function oldCopiesOf(
   context: MoveContext,
   unjudged: readonly MoveAttempt[],
 ): Promise<DeleteOldCopies[]> {
-  const { evidence, pool, failovers } = context;
-  const attempts = evidence.allAttempts;
+  const { journal, pool, failovers } = context;
+  const attempts = journal.allAttempts;
   const hasFailed = async (source: NodeRef): Promise<boolean> => {
     const info = await pool.at(source).info('server', answering).catch(ifFailed(undefined));
     return attempts.some(
@@ -343,11 +343,11 @@ async function oldCopiesOf(
     context,
   );
   const found = await findOldCopies(
-    evidence,
-    unjudged.flatMap((attempt) => evidence.stateOf(attempt).slots.ranges()),
+    journal,
+    unjudged.flatMap((attempt) => journal.stateOf(attempt).slots.ranges()),
     topology,
     pool,
   );
-  evidence.setHasOldCopies(found.length > 0);
+  journal.setHasOldCopies(found.length > 0);
   return found;
 }

@@ -21,7 +21,7 @@ export async function refuseWhileFormerServes(
   context: MoveContext,
 ): Promise<void> {
   const { step } = ends;
-  const handOvers = context.evidence.handOvers.filter(
+  const handOvers = context.journal.handOvers.filter(
     ({ target, slots }) =>
       step.formerIds?.includes(target.id) &&
       [...SlotSet.fromRanges(slots)].some((slot) => states.get(slot) === 'stable'),

@@ -10,9 +10,9 @@ import { isSameRun } from '../../protocol/text/history.ts';
 import { isBundledNode, versionOf } from '../../protocol/text/server-replies.ts';
 import { askInfo, askWrites, transfersOf } from '../../survey/removals.ts';
 import { readBatches } from '../journal/batches.ts';
-import type { Evidence } from '../journal/evidence.ts';
-import { readEvidence } from '../journal/left.ts';
-import { folderOf, leftEvidence } from '../journal/open.ts';
+import type { Journal } from '../journal/journal.ts';
+import { readJournal } from '../journal/left.ts';
+import { folderOf, leftJournals } from '../journal/open.ts';
 import type { MoveAttempt } from '../journal/records.ts';
 
 /**
@@ -27,10 +27,10 @@ export async function unansweredWarnings(
   const open = new SlotSet(mastersOf(topology).flatMap(openSlotsOf));
   const folder = folderOf(plan, context);
   if (open.size === 0 || plan.steps.length === 0 || folder === undefined) return [];
-  const evidence = await readEvidence(folder, leftEvidence(plan, topology, context));
+  const journal = await readJournal(folder, leftJournals(plan, topology, context));
   const slots = new SlotSet();
-  for (const attempt of evidence.attemptsOf(open)) {
-    const unanswered = (await unansweredSlots(attempt, evidence).catch(evidence.unreadable)).filter((slot) =>
+  for (const attempt of journal.attemptsOf(open)) {
+    const unanswered = (await unansweredSlots(attempt, journal).catch(journal.unreadable)).filter((slot) =>
       open.has(slot),
     );
     if (unanswered.length > 0 && (await mayHaveRevived(attempt, topology, context)))
@@ -40,11 +40,11 @@ export async function unansweredWarnings(
   return slots.size === 0 ? [] : [deletedKeysWarning(slots, message)];
 }
 
-async function unansweredSlots(attempt: MoveAttempt, evidence: Evidence): Promise<number[]> {
+async function unansweredSlots(attempt: MoveAttempt, journal: Journal): Promise<number[]> {
   const slots: number[] = [];
   // Skip a continued attempt: the run that continued it has already warned.
   if (attempt.engine === 'atomic' || attempt.isContinued === true) return slots;
-  for await (const { slot, answeredMs } of readBatches(attempt, evidence.batchesOf(attempt)))
+  for await (const { slot, answeredMs } of readBatches(attempt, journal.batchesOf(attempt)))
     if (answeredMs === undefined) slots.push(slot);
   return slots;
 }

@@ -18,10 +18,10 @@ import { idsOf, nameOfRef, refTo } from '../../plan/steps/step-kind.ts';
 import { type SlotRange, SlotSet } from '../../protocol/slots/slot-set.ts';
 import { isSameRun } from '../../protocol/text/history.ts';
 import { countKeys } from '../../survey/slot-keys.ts';
-import type { Evidence } from '../journal/evidence.ts';
-import type { LeftEvidence } from '../journal/folder.ts';
+import type { LeftJournal } from '../journal/folder.ts';
+import type { Journal } from '../journal/journal.ts';
 import { blockedByUnfinished } from '../journal/open.ts';
-import type { Holding } from '../journal/records.ts';
+import type { MasterInventory } from '../journal/records.ts';
 import { type Unsaved, UnsavedFolder } from '../journal/unsaved.ts';
 import { copyFilesOfSources } from '../verdict/words.ts';
 import { recordVerdicts } from './review.ts';
@@ -33,13 +33,13 @@ import { recordVerdicts } from './review.ts';
 const latestKeys = 100;
 
 /** `left` is set if the plan is from a file, and `earlierPlan` if a repeated request has planned anew. */
-type Resuming = Context & { readonly left?: readonly LeftEvidence[]; readonly earlierPlan?: Plan };
+type Resuming = Context & { readonly left?: readonly LeftJournal[]; readonly earlierPlan?: Plan };
 
 /** Announces a BGSAVE on the targets of earlier moves. The preflight names only those of this plan. */
 export function earlierSaves(plan: Plan, topology: Topology, context: Context): TribEvent[] {
   const targetIds = idsOf(stepsOf(plan.steps, 'move-slots').map(({ target }) => target));
   return (skipsSave(plan.options) ? [] : unsavedFor(plan, context))
-    .flatMap(({ holding, mustSave }) => (mustSave && masterOf(holding, topology)) || [])
+    .flatMap(({ inventory, mustSave }) => (mustSave && masterOf(inventory, topology)) || [])
     .filter(({ id }) => !targetIds.includes(id))
     .map((master) =>
       note(
@@ -52,114 +52,114 @@ export class UnsavedMasters {
   /** Set if this run has taken over a record. */
   hasEarlier = false;
   readonly #plan: Plan;
-  readonly #evidence: Evidence;
+  readonly #journal: Journal;
   readonly #context: Resuming;
   readonly #folder: UnsavedFolder | undefined;
   /** The records by master ID: those of earlier runs, and those that this run has written. */
   readonly #known = new Map<string, Unsaved>();
 
-  constructor(plan: Plan, evidence: Evidence, context: Resuming) {
+  constructor(plan: Plan, journal: Journal, context: Resuming) {
     this.#plan = plan;
-    this.#evidence = evidence;
+    this.#journal = journal;
     this.#context = context;
     this.#folder = folderOf(context);
     // Write each new record at once, so that a kill in the next step cannot lose it.
-    evidence.onUnsaved(() => this.keep());
+    journal.onUnsaved(() => this.keep());
   }
 
   /**
    * Takes over the records of earlier runs that concern this plan, and judges restarts if it resumes theirs. Call it
-   * before the evidence has any other records.
+   * before the journal has any other records.
    */
   async *inherit(topology: Topology): AsyncGenerator<TribEvent, void> {
-    const evidence = this.#evidence;
+    const journal = this.#journal;
     const all = relocateRecords(unsavedFor(this.#plan, this.#context), topology);
     const own = all.filter((one) => isResumed(one, this.#plan, this.#context));
     this.hasEarlier = all.length > 0;
     const reported = own.flatMap((one) => one.reported);
-    for (const damage of reported) evidence.recordDamage(damage);
-    if (reported.length > 0) evidence.markDamageReported();
+    for (const damage of reported) journal.recordDamage(damage);
+    if (reported.length > 0) journal.markDamageReported();
     for (const one of all) {
       const lack = await askLack(one, topology, this.#context.pool);
       if (lack !== undefined && own.includes(one)) yield* this.#report(one, lack, topology);
       // Keys of another plan are missing. Leave its record to `trib resume`, and protect the snapshots of its sources.
       else if (lack?.isEvident === true) {
-        for (const id of one.giverIds) evidence.markFormerSource(id);
+        for (const id of one.giverIds) journal.markFormerSource(id);
         continue;
       }
-      this.#known.set(one.holding.id, one);
-      const master = masterOf(one.holding, topology);
-      if (master !== undefined && one.mustSave) evidence.addEarlierTargets(refTo(master));
+      this.#known.set(one.inventory.id, one);
+      const master = masterOf(one.inventory, topology);
+      if (master !== undefined && one.mustSave) journal.addEarlierTargets(refTo(master));
     }
   }
 
-  /** Writes a record for each unsaved master whose holding has changed. Call it after each step, in case trib is killed. */
+  /** Writes a record for each unsaved master whose inventory has changed. Call it after each step, in case trib is killed. */
   keep(): void {
-    const evidence = this.#evidence;
-    for (const holding of evidence.unsaved) {
-      const earlier = this.#known.get(holding.id);
-      if (earlier?.holding === holding) continue;
-      const sources = evidence.allAttempts.flatMap(({ source, sourceReplicas }) => [
+    const journal = this.#journal;
+    for (const inventory of journal.unsaved) {
+      const earlier = this.#known.get(inventory.id);
+      if (earlier?.inventory === inventory) continue;
+      const sources = journal.allAttempts.flatMap(({ source, sourceReplicas }) => [
         source,
         ...sourceReplicas,
       ]);
       const giverIds = new Set([...(earlier?.giverIds ?? []), ...sourceIdsIn(this.#plan), ...idsOf(sources)]);
       const mustSave =
-        earlier?.mustSave ?? evidence.allAttempts.some(({ target }) => target.id === holding.id);
+        earlier?.mustSave ?? journal.allAttempts.some(({ target }) => target.id === inventory.id);
       const reported = earlier?.reported ?? [];
-      const [atMs, latest] = [this.#context.clock.nowMs(), latestOf(holding, evidence) ?? earlier?.latest];
+      const [atMs, latest] = [this.#context.clock.nowMs(), latestOf(inventory, journal) ?? earlier?.latest];
       // A repair keeps the recorded slots, because it knows only a part of the stopped plan.
       const planned = operationTraits[this.#plan.operation].finishesOtherPlans
         ? earlier?.planned
         : slotsOfPlan(this.#plan).ranges();
-      this.#write({ atMs, holding, giverIds: [...giverIds], planned, mustSave, latest, reported });
+      this.#write({ atMs, inventory, giverIds: [...giverIds], planned, mustSave, latest, reported });
     }
   }
 
   /** Deletes the records, once the run has completed its plan. */
   remove(): void {
-    this.#folder?.remove(Array.from(this.#known.values(), ({ holding }) => holding));
+    this.#folder?.remove(Array.from(this.#known.values(), ({ inventory }) => inventory));
   }
 
   /** Updates the records for the next run. `isReported`: the operator is told of the damage. */
   leave({ isReported }: { isReported: boolean }): void {
-    const told = [...this.#evidence.reported, ...this.#evidence.damage];
+    const told = [...this.#journal.reported, ...this.#journal.damage];
     // Without a journal, keep the verdict in these records, so that the run that finishes the plan can repeat it.
-    const harmed = this.#evidence.allAttempts.length === 0 && isReported && told.length > 0;
-    for (const id of harmed ? this.#evidence.restartedIds : []) this.#evidence.markUnsaved(id);
+    const harmed = this.#journal.allAttempts.length === 0 && isReported && told.length > 0;
+    for (const id of harmed ? this.#journal.restartedIds : []) this.#journal.markUnsaved(id);
     this.keep();
     for (const one of isReported ? this.#known.values() : []) {
       const reported = told.filter(
-        ({ slots }) => SlotSet.fromRanges(slots).within(one.holding.slots).size > 0,
+        ({ slots }) => SlotSet.fromRanges(slots).within(one.inventory.slots).size > 0,
       );
       if (reported.length > 0) this.#write({ ...one, reported });
     }
   }
 
   *#report(
-    { holding, giverIds, mustSave }: Unsaved,
+    { inventory, giverIds, mustSave }: Unsaved,
     { master, missing, isEvident }: Lack,
     topology: Topology,
   ): Generator<TribEvent, void> {
-    const isSame = master.id === holding.id;
+    const isSame = master.id === inventory.id;
     if (!isEvident && missing === 0) {
-      if (isSame) yield restartNote(holding);
+      if (isSame) yield restartNote(inventory);
       return;
     }
     const masters = giverIds
       .flatMap((id) => nodeById(topology, id) ?? [])
       .filter(({ role }) => role === 'master');
     const sources = mustSave ? masters.map(refTo) : [];
-    for (const { id } of sources) this.#evidence.markFormerSource(id);
+    for (const { id } of sources) this.#journal.markFormerSource(id);
     if (sources.length > 0) yield warning(copyFilesOfSources(sources));
-    const found = { is: 'unknown', slots: holding.slots, keys: missing, checked: ['counts'] } as const;
-    recordVerdicts(this.#evidence, [
-      { ...found, cause: 'master-restarted', master: holding, isReplaced: !isSame, sources },
+    const found = { is: 'unknown', slots: inventory.slots, keys: missing, checked: ['counts'] } as const;
+    recordVerdicts(this.#journal, [
+      { ...found, cause: 'master-restarted', master: inventory, isReplaced: !isSame, sources },
     ]);
   }
 
   #write(unsaved: Unsaved): void {
-    this.#known.set(unsaved.holding.id, unsaved);
+    this.#known.set(unsaved.inventory.id, unsaved);
     this.#folder?.write(unsaved);
   }
 }
@@ -201,20 +201,20 @@ interface Lack {
  * before, or no master, or if the loss has been reported.
  */
 async function askLack(
-  { holding, latest, reported }: Unsaved,
+  { inventory, latest, reported }: Unsaved,
   topology: Topology,
   pool: ClientPool,
 ): Promise<Lack | undefined> {
-  const master = masterOf(holding, topology);
-  if (master === undefined || isSameRun(holding, master.view) || reported.length > 0) return undefined;
-  const isOlder = lacksWrites(master, holding);
+  const master = masterOf(inventory, topology);
+  if (master === undefined || isSameRun(inventory, master.view) || reported.length > 0) return undefined;
+  const isOlder = lacksWrites(master, inventory);
   if (isOlder === false) return { master, missing: 0, isEvident: false };
   const ofLatest =
     latest !== undefined && hasAll(master, latest.slots)
       ? latest.keys - sumOf(await countKeys(pool.at(master), [...SlotSet.fromRanges(latest.slots)]))
       : 0;
   const areMostGone = 2 * ofLatest > (latest?.keys ?? 0);
-  const ofAll = hasAll(master, holding.slots) ? holding.keys - (master.view?.keyCount ?? 0) : 0;
+  const ofAll = hasAll(master, inventory.slots) ? inventory.keys - (master.view?.keyCount ?? 0) : 0;
   return {
     master,
     missing: Math.max(0, ofAll, areMostGone ? ofLatest : 0),
@@ -235,15 +235,15 @@ function unsavedFor(plan: Plan, context: Context): Unsaved[] {
   const ends = idsOf(stepsOf(plan.steps, 'move-slots').flatMap(({ source, target }) => [source, target]));
   const all = (sourceIds.length > 0 && folderOf(context)?.read(context.clock.nowMs())) || [];
   return all.filter(
-    ({ holding, giverIds, mustSave }) =>
+    ({ inventory, giverIds, mustSave }) =>
       giverIds.some((id) => sourceIds.includes(id)) ||
-      (mustSave && [holding.id, ...giverIds].some((id) => ends.includes(id))),
+      (mustSave && [inventory.id, ...giverIds].some((id) => ends.includes(id))),
   );
 }
 
 /** The present master of its shard, if that answers. */
-function masterOf(holding: Holding, topology: Topology): ClusterNode | undefined {
-  return [holding, ...holding.replicas]
+function masterOf(inventory: MasterInventory, topology: Topology): ClusterNode | undefined {
+  return [inventory, ...inventory.replicas]
     .map(({ id }) => nodeById(topology, id))
     .find((node) => node?.view !== undefined && node.slotCount > 0);
 }
@@ -254,10 +254,10 @@ function hasAll(master: ClusterNode, ranges: readonly SlotRange[]): boolean {
 }
 
 /** Returns the last slots that the master has received, enough for `latestKeys` keys. Undefined if none had keys. */
-function latestOf(holding: Holding, evidence: Evidence): Unsaved['latest'] {
-  const [owned, slots] = [SlotSet.fromRanges(holding.slots), new SlotSet()];
+function latestOf(inventory: MasterInventory, journal: Journal): Unsaved['latest'] {
+  const [owned, slots] = [SlotSet.fromRanges(inventory.slots), new SlotSet()];
   let keys = 0;
-  for (const entry of evidence.sentTo(holding.id).reverse()) {
+  for (const entry of journal.sentTo(inventory.id).reverse()) {
     if (keys >= latestKeys || entry.keys === 0 || !owned.has(entry.slot)) continue;
     slots.add(entry.slot);
     keys += entry.keys;
@@ -266,10 +266,10 @@ function latestOf(holding: Holding, evidence: Evidence): Unsaved['latest'] {
 }
 
 /**
- * True if a restarted master, or its successor, has continued from an offset before that of the holding. Undefined if
+ * True if a restarted master, or its successor, has continued from an offset before that of the inventory. Undefined if
  * it shows no offset in that replication stream.
  */
-function lacksWrites({ view }: ClusterNode, { replicationId, offset }: Holding): boolean | undefined {
+function lacksWrites({ view }: ClusterNode, { replicationId, offset }: MasterInventory): boolean | undefined {
   const loaded = view?.replication.former;
   return loaded?.id === replicationId ? loaded.offset < offset : undefined;
 }

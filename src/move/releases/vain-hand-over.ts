@@ -42,9 +42,9 @@ export async function endVainHandOverAtOnce(
   { step, targetReplicas, lost }: Ends,
   context: MoveContext,
 ): Promise<void> {
-  const { pool, clock, atomic, evidence } = context;
+  const { pool, clock, atomic, journal } = context;
   if (!lost.signal.aborted || atomic?.dialect !== 'valkey') return;
-  const handOvers = evidence.handOvers.filter(({ target }) => target.id === step.target.id);
+  const handOvers = journal.handOvers.filter(({ target }) => target.id === step.target.id);
   if (handOvers.length === 0 || (await findServed(handOvers, context)) !== undefined) return;
   const promotedIds = targetReplicas.flatMap(({ id }) => id ?? []);
   const quickPool = pool.withoutRetries();

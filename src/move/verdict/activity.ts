@@ -7,7 +7,7 @@ import { isIntact, isSameRun, replicationIdsOf } from '../../protocol/text/histo
 import { type InfoFields, infoNumber } from '../../protocol/text/info.ts';
 import { askInfo, askWrites } from '../../survey/removals.ts';
 import type { Masters } from '../journal/attempt.ts';
-import type { MoveAttempt, Witness } from '../journal/records.ts';
+import type { MoveAttempt, ServerStats } from '../journal/records.ts';
 import type { Activity } from './judge-batches.ts';
 
 /** Commands that an atomic import itself runs on the target. They are ignored, or they would count as removals. */
@@ -57,12 +57,12 @@ export async function askActivity(failure: Failure, context: Asking): Promise<Ac
 
 /**
  * Returns what clients may have written between two failures of the target's shard, or undefined if that is unknown.
- * Such writes can reach the present master in a snapshot, which its statistics do not count. `master`: its witness,
+ * Such writes can reach the present master in a snapshot, which its statistics do not count. `master`: its stats,
  * unless it has restarted.
  */
 async function askBetweenFailures(
   { attempt, shown }: Failure,
-  master: Witness | undefined,
+  master: ServerStats | undefined,
   context: Asking,
 ): Promise<Writes | undefined> {
   const { change, isCopyOfRestarted } = shown;
@@ -99,6 +99,6 @@ function anyOf(...times: (Writes | undefined)[]): Writes {
   };
 }
 
-export function askFormer(witness: Witness, { pool, clock }: Asking): Promise<InfoFields | undefined> {
-  return within(clock, formerWithinMs, askInfo(pool.at(witness)));
+export function askFormer(stats: ServerStats, { pool, clock }: Asking): Promise<InfoFields | undefined> {
+  return within(clock, formerWithinMs, askInfo(pool.at(stats)));
 }

@@ -13,8 +13,8 @@ import { transfersOf } from '../../survey/removals.ts';
 import { countKeysBySlot } from '../../survey/slot-keys.ts';
 import { nameOfKey } from '../../transfer/live/scope.ts';
 import { readBatches } from '../journal/batches.ts';
-import type { Evidence } from '../journal/evidence.ts';
-import type { LeftEvidence } from '../journal/folder.ts';
+import type { LeftJournal } from '../journal/folder.ts';
+import type { Journal } from '../journal/journal.ts';
 import type { Batch, Found, MoveAttempt } from '../journal/records.ts';
 import { type Evident, Gaps, withDoubts } from './doubts.ts';
 import { isKeyAbsent, judgeCount, judgeKeys, mayBeWhole, type Sighting, Survivors } from './judge-batches.ts';
@@ -25,7 +25,7 @@ import type { Scene } from './scene.ts';
 const atOnce = { keys: 2000, batches: 64 };
 
 /** Caches the survivors of each failure. A second search would mistake keys that were put back for survivors. */
-const knownSurvivors = new WeakMap<Evidence, Map<string, Evident>>();
+const knownSurvivors = new WeakMap<Journal, Map<string, Evident>>();
 
 /** Puts back the lost keys of a batch, if this run may. Returns how they stand afterwards. */
 export type Restore = (
@@ -40,24 +40,24 @@ export type Restore = (
  */
 export async function examine(
   scenes: readonly Scene[],
-  evidence: Evidence,
+  journal: Journal,
   restore?: Restore,
 ): Promise<KeyFates> {
   const sum = new KeyFates();
   if (scenes.some(({ shown }) => shown.change.cut !== undefined)) sum.checked.add('offsets');
   const failed = scenes.filter(
-    ({ attempt, shown }) => !keepsAllWrites(shown.change) || evidence.stateOf(attempt).unclaimed.size > 0,
+    ({ attempt, shown }) => !keepsAllWrites(shown.change) || journal.stateOf(attempt).unclaimed.size > 0,
   );
-  for (const scene of failed) await addOldCopies(sum, scene, evidence);
+  for (const scene of failed) await addOldCopies(sum, scene, journal);
   const survivors: Evident[] = [];
-  for (const scene of failed) survivors.push(await survivorsOf(scene, evidence));
+  for (const scene of failed) survivors.push(await survivorsOf(scene, journal));
   // Take the newest attempt first: a key that one attempt has left on the source has a newer copy in the next.
   for (const [at, scene] of [...failed.entries()].reverse()) {
     const evident = survivors[at] as Evident;
     const last = evident.proven;
     const isProven = (batch: Batch, fate: Fate): boolean =>
       fate === 'unknown' && last.follow(batch, batch.keys.length - 1);
-    for await (const seen of sightings(scene.attempt, scene, evidence, isProven)) {
+    for await (const seen of sightings(scene.attempt, scene, journal, isProven)) {
       const sighting = withDoubts(seen, evident);
       const fates = judgeKeys(sighting, last);
       sum.examined += fates.length;
@@ -68,7 +68,7 @@ export async function examine(
       addKeys(sum, { ...sighting, found: after?.found ?? sighting.found }, after?.fates ?? fates, scene);
     }
   }
-  for (const scene of scenes) await addCounts(sum, scene, evidence);
+  for (const scene of scenes) await addCounts(sum, scene, journal);
   return sum;
 }
 
@@ -76,10 +76,10 @@ export async function examine(
  * Marks the target's served, non-empty slots as in doubt if it may have loaded an old snapshot of them. That can also
  * bring back keys that were never sent.
  */
-async function addOldCopies(sum: KeyFates, scene: Scene, evidence: Evidence): Promise<void> {
+async function addOldCopies(sum: KeyFates, scene: Scene, journal: Journal): Promise<void> {
   const { attempt, masters } = scene;
   if (!scene.mayHaveOldCopies(attempt)) return;
-  const served = [...evidence.stateOf(attempt).slots].filter(
+  const served = [...journal.stateOf(attempt).slots].filter(
     (slot) => scene.isServed(slot) && !scene.isAway(slot),
   );
   for (const slot of (await countKeysBySlot(masters.target, served)).keys()) {
@@ -89,20 +89,20 @@ async function addOldCopies(sum: KeyFates, scene: Scene, evidence: Evidence): Pr
 }
 
 /** Finds the last keys that have survived the failure, across all attempts that went to the same target process. */
-async function survivorsOf(scene: Scene, evidence: Evidence): Promise<Evident> {
+async function survivorsOf(scene: Scene, journal: Journal): Promise<Evident> {
   const { runId } = scene.attempt.target;
   const failure = `${runId} ${replicationIdOf(scene.shown.targetInfo)}`;
-  const byFailure = knownSurvivors.get(evidence) ?? new Map<string, Evident>();
-  knownSurvivors.set(evidence, byFailure);
+  const byFailure = knownSurvivors.get(journal) ?? new Map<string, Evident>();
+  knownSurvivors.set(journal, byFailure);
   const known = byFailure.get(failure);
   if (known !== undefined) return known;
   const survivors = { proven: new Survivors(), apparent: new Survivors(), gaps: new Gaps() };
   // If only a claim was lost, survivors prove nothing: that deletes whole slots, whenever their keys arrived.
   const attempts = keepsAllWrites(scene.shown.change)
     ? []
-    : evidence.attempts.filter(({ target }) => isSameRun(target, scene.attempt.target));
+    : journal.attempts.filter(({ target }) => isSameRun(target, scene.attempt.target));
   for (const attempt of attempts)
-    for await (const sighting of sightings(attempt, scene, evidence, (_, fate) => fate === 'lost')) {
+    for await (const sighting of sightings(attempt, scene, journal, (_, fate) => fate === 'lost')) {
       if (scene.isAway(sighting.batch.slot)) continue;
       survivors.proven.add(sighting);
       survivors.gaps.add(sighting);
@@ -116,17 +116,17 @@ async function survivorsOf(scene: Scene, evidence: Evidence): Promise<Evident> {
 async function* sightings(
   attempt: MoveAttempt,
   scene: Scene,
-  evidence: Evidence,
+  journal: Journal,
   skips: (batch: Batch, fate: Fate) => boolean,
 ): AsyncGenerator<Sighting> {
   if (attempt.engine === 'atomic') return;
-  const { position } = evidence.stateOf(attempt);
+  const { position } = journal.stateOf(attempt);
   let [waiting, keys]: [{ batch: Batch; fate: Fate }[], number] = [[], 0];
   const isReloaded = scene.masters.target.id === attempt.target.id;
   const mayHaveOldCopies = scene.mayHaveOldCopies(attempt);
   const mayBeRefilled = transfersOf(scene.shown.targetInfo ?? new Map()).received > 0;
   const lookUp = async (): Promise<Sighting[]> => {
-    const found = await Promise.all(waiting.map(({ batch }) => find(batch, scene, evidence.seenOf(attempt))));
+    const found = await Promise.all(waiting.map(({ batch }) => find(batch, scene, journal.seenOf(attempt))));
     const activity = await scene.activity();
     return waiting.map(({ batch, fate }, index) => ({
       ...{ batch, fate, activity, isReloaded, mayHaveOldCopies, mayBeRefilled, found: found[index] ?? [] },
@@ -135,13 +135,13 @@ async function* sightings(
         isReloaded &&
         scene.shown.change.cut !== undefined &&
         isSameRun(attempt.target, scene.shown.targetInfo),
-      mayBeWhole: (isReloaded || !evidence.isOwn(attempt)) && mayBeWhole(batch, scene.shown.change),
-      mayHaveSavedEmpty: scene.shown.change.is === 'restarted empty' && !evidence.isOwn(attempt),
+      mayBeWhole: (isReloaded || !journal.isOwn(attempt)) && mayBeWhole(batch, scene.shown.change),
+      mayHaveSavedEmpty: scene.shown.change.is === 'restarted empty' && !journal.isOwn(attempt),
       isOfFailedRun: !isReloaded || isSameRun(attempt.target, batch.to),
     }));
   };
-  for await (const batch of readBatches(attempt, evidence.batchesOf(attempt))) {
-    const fate = fateOf(batch, attempt, scene, evidence);
+  for await (const batch of readBatches(attempt, journal.batchesOf(attempt))) {
+    const fate = fateOf(batch, attempt, scene, journal);
     if (fate === 'kept' || batch.position < position || batch.keys.length === 0 || skips(batch, fate))
       continue;
     waiting.push({ batch, fate });
@@ -160,10 +160,10 @@ async function* sightings(
 async function find(
   batch: Batch,
   scene: Scene,
-  seen: LeftEvidence['seen'] | undefined,
+  seen: LeftJournal['seen'] | undefined,
 ): Promise<readonly Found[]> {
   const { targetInfo } = scene.shown;
-  const id = [runIdOf(targetInfo), replicationIdOf(targetInfo), batch.legId, batch.position].join();
+  const id = [runIdOf(targetInfo), replicationIdOf(targetInfo), batch.attemptId, batch.position].join();
   const [now, before] = [await scene.find(batch), seen?.get(id)];
   if (before === undefined) seen?.set(id, now);
   return now.map((place, index) => {
@@ -180,16 +180,16 @@ function fateOf(
   batch: Pick<Batch, 'slot' | 'from' | 'to'>,
   attempt: MoveAttempt,
   scene: Scene,
-  evidence: Evidence,
+  journal: Journal,
 ): Fate {
   const { change, targetInfo } = scene.shown;
-  const restart = change.cut !== undefined ? evidence.restartThatBegan(change.cut.replicationId) : undefined;
+  const restart = change.cut !== undefined ? journal.restartThatBegan(change.cut.replicationId) : undefined;
   const isBeyondRestart = restart?.cut !== undefined && fateOfWrites(batch, restart) === 'lost';
   const fate = isBeyondRestart ? 'lost' : fateOfWrites(batch, change);
   if (fate === 'lost' && scene.isAway(batch.slot)) return 'unknown';
   // A master deletes the keys of a slot that it loses, and so can a replica that has missed the end of an atomic migration.
   const deletes = attempt.engine === 'atomic' || isIntact(attempt.target, targetInfo);
-  return fate === 'kept' && deletes && evidence.stateOf(attempt).unclaimed.has(batch.slot) ? 'unknown' : fate;
+  return fate === 'kept' && deletes && journal.stateOf(attempt).unclaimed.has(batch.slot) ? 'unknown' : fate;
 }
 
 function addKeys(sum: KeyFates, sighting: Sighting, fates: readonly Fate[], scene: Scene): void {
@@ -229,11 +229,11 @@ export function mayBeDeleted({ activity, isServed, mayHaveSavedEmpty }: Sighting
   return fate === 'unknown' || (isServed && activity.sinceFailure !== 'nothing' && activity.mayHaveRemoved);
 }
 
-async function addCounts(sum: KeyFates, scene: Scene, evidence: Evidence): Promise<void> {
+async function addCounts(sum: KeyFates, scene: Scene, journal: Journal): Promise<void> {
   const { attempt } = scene;
   const at = (offset: number | undefined) =>
     offset === undefined ? undefined : { ...attempt.target, offset };
-  const atRisk = evidence
+  const atRisk = journal
     .unnamedOf(attempt)
     // The source keeps all keys of an atomic migration until its end.
     .filter(({ slot }) => attempt.engine !== 'atomic' || scene.stateOf(slot) !== 'stable')
@@ -243,7 +243,7 @@ async function addCounts(sum: KeyFates, scene: Scene, evidence: Evidence): Promi
         { slot: entry.slot, from: at(entry.fromOffset), to: at(entry.toOffset) },
         attempt,
         scene,
-        evidence,
+        journal,
       ),
     }))
     .filter(({ fate }) => fate !== 'kept');

@@ -7,7 +7,7 @@
 import { getOrAdd, sumOf } from '../../core/collections.ts';
 import type { Fate, ShardChange } from '../../protocol/text/history.ts';
 import { isSameRun } from '../../protocol/text/history.ts';
-import type { Batch, Found, SlotEvidence } from '../journal/records.ts';
+import type { Batch, Found, SlotRecord } from '../journal/records.ts';
 
 /** True for a batch without a closing reading whose copies fit between its opening reading and the cut. */
 export function mayBeWhole({ from, to, keys }: Batch, { cut }: ShardChange): boolean {
@@ -127,8 +127,8 @@ export class Survivors {
   }
 }
 
-export function connectionOf({ legId, database }: Batch): string {
-  return `${legId} ${database}`;
+export function connectionOf({ attemptId, database }: Batch): string {
+  return `${attemptId} ${database}`;
 }
 
 /**
@@ -136,7 +136,7 @@ export function connectionOf({ legId, database }: Batch): string {
  * for by name. New keys can make up for lost ones, so a full count means "kept" only if no client has written.
  */
 export function judgeCount(
-  { keys }: Pick<SlotEvidence, 'keys'>,
+  { keys }: Pick<SlotRecord, 'keys'>,
   fate: Fate,
   found: number,
   { mayHaveRemoved, hasWrites }: Omit<Activity, 'sinceFailure'>,

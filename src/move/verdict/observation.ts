@@ -6,7 +6,7 @@ import type { SlotRange } from '../../protocol/slots/slot-set.ts';
 import type { ShardChange } from '../../protocol/text/history.ts';
 import type { NodeLine } from '../../protocol/text/nodes.ts';
 import type { SlotMigration } from '../../protocol/text/slot-migrations.ts';
-import type { HandOver, Holding, MoveAttempt } from '../journal/records.ts';
+import type { HandOver, MasterInventory, MoveAttempt } from '../journal/records.ts';
 import type { TargetFailure } from './verdict.ts';
 
 export type Observation = OfTarget | OfOwners | OfMaster | OfMigration | OfElection;
@@ -38,7 +38,7 @@ export interface OfOwners {
 /** A master of the plan has restarted. This is about all its keys, moved or not. */
 export interface OfMaster {
   readonly of: 'master';
-  readonly before: Holding;
+  readonly before: MasterInventory;
   readonly change: ShardChange;
   readonly hasAppendOnlyFile: boolean;
   /** The plan has given it keys or a role after its last snapshot, or is about to erase the other copy of its keys. */
@@ -75,6 +75,6 @@ export interface OfMigration {
 /** The statistics of a shard, which show an election that has come and gone. */
 export interface OfElection {
   readonly of: 'election';
-  readonly before: Holding;
+  readonly before: MasterInventory;
   readonly topology: Topology;
 }

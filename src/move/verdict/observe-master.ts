@@ -19,8 +19,8 @@ import { infoOnceLoaded } from '../../survey/once-loaded.ts';
 import { countKeys, countKeysBySlot } from '../../survey/slot-keys.ts';
 import { survey } from '../../survey/survey.ts';
 import type { MoveContext } from '../context.ts';
-import type { Evidence } from '../journal/evidence.ts';
-import type { Holding } from '../journal/records.ts';
+import type { Journal } from '../journal/journal.ts';
+import type { MasterInventory } from '../journal/records.ts';
 import type { OfMaster } from './observation.ts';
 
 /**
@@ -29,31 +29,31 @@ import type { OfMaster } from './observation.ts';
  * counted yet. Throws a TribError.
  */
 export async function observeMaster(
-  before: Holding,
+  before: MasterInventory,
   info: InfoFields,
   context: MoveContext,
 ): Promise<OfMaster | 'replaced' | 'complete' | undefined> {
-  const { evidence, pool, plan } = context;
-  const isUnsaved = evidence.isUnsaved(before.id) || stepsOf(plan.steps, 'take-over').length > 0;
+  const { journal, pool, plan } = context;
+  const isUnsaved = journal.isUnsaved(before.id) || stepsOf(plan.steps, 'take-over').length > 0;
   // If it has returned as the master first, its replica may have copied it before the election.
-  if (info.get('role') === 'slave' && !evidence.hasReturned(before.id)) return 'replaced';
+  if (info.get('role') === 'slave' && !journal.hasReturned(before.id)) return 'replaced';
   if (!isUnsaved && fateOfWrites({ to: before }, changeOf(before, info)) === 'kept') return 'complete';
   const quickPool = pool.withoutRetries();
   const topology = await survey(quickPool, [before.address]).finally(() => quickPool.close());
   const promoted = before.replicas
     .flatMap(({ id }) => nodeById(topology, id) ?? [])
     .filter(({ role }) => role === 'master');
-  if (isSafelyReplaced(before, info, promoted, evidence)) return 'replaced';
+  if (isSafelyReplaced(before, info, promoted, journal)) return 'replaced';
   if (info.get('loading') === '1' && promoted.length === 0)
     return observeMaster(before, await infoOnceLoaded(pool.at(before)), context);
-  const found = await countWherever(before, evidence, topology, pool);
+  const found = await countWherever(before, journal, topology, pool);
   if (found === undefined) return undefined;
   const seen = restartOfUnsaved(before, info, found);
-  return isUnsaved ? seen : { ...seen, isUnsaved, slots: slotsAtRestart(before, evidence, topology) };
+  return isUnsaved ? seen : { ...seen, isUnsaved, slots: slotsAtRestart(before, journal, topology) };
 }
 
 /** Builds the observation for an unsaved master that has restarted. `found`: the keys that its shard has now. Pure. */
-export function restartOfUnsaved(before: Holding, info: InfoFields, found: number): OfMaster {
+export function restartOfUnsaved(before: MasterInventory, info: InfoFields, found: number): OfMaster {
   const change = changeOf(before, info);
   return {
     of: 'master',
@@ -71,41 +71,41 @@ export function restartOfUnsaved(before: Holding, info: InfoFields, found: numbe
  * the restarted master has only what that had loaded.
  */
 function isSafelyReplaced(
-  { id, replicationId }: Holding,
+  { id, replicationId }: MasterInventory,
   info: InfoFields,
   promoted: readonly ClusterNode[],
-  evidence: Evidence,
+  journal: Journal,
 ): boolean {
   if (promoted.length === 0) return info.get('role') === 'slave';
   const streams = promoted.flatMap(({ view }) => view?.replication.former?.id ?? []);
-  return !evidence.hasReturned(id) || streams.length === 0 || streams.includes(replicationId);
+  return !journal.hasReturned(id) || streams.length === 0 || streams.includes(replicationId);
 }
 
-/** Returns the slots of the holding that had not moved before the restart, or all of them if none is left. */
+/** Returns the slots of the inventory that had not moved before the restart, or all of them if none is left. */
 function slotsAtRestart(
-  { id, runId, slots, isReturn }: Holding,
-  evidence: Evidence,
+  { id, runId, slots, isReturn }: MasterInventory,
+  journal: Journal,
   topology: Topology,
 ): SlotRange[] {
   if (isReturn === true) return [...slots];
   const owners = slotOwners(topology);
-  const attempts = evidence.allAttempts.filter(({ source }) => source.id === id);
+  const attempts = journal.allAttempts.filter(({ source }) => source.id === id);
   const hadMoved = (slot: number): boolean =>
     owners[slot]?.id !== id &&
-    isSameRun({ runId }, attempts.findLast((attempt) => evidence.stateOf(attempt).slots.has(slot))?.source);
+    isSameRun({ runId }, attempts.findLast((attempt) => journal.stateOf(attempt).slots.has(slot))?.source);
   const kept = [...SlotSet.fromRanges(slots)].filter((slot) => !hadMoved(slot));
   return kept.length === 0 ? [...slots] : rangesOf(kept);
 }
 
-/** The keys in the slots of a holding, on their present masters. Undefined if one of these does not answer. */
+/** The keys in the slots of an inventory, on their present masters. Undefined if one of these does not answer. */
 async function countWherever(
-  holding: Holding,
-  evidence: Evidence,
+  inventory: MasterInventory,
+  journal: Journal,
   topology: Topology,
   pool: ClientPool,
 ): Promise<number | undefined> {
-  const slots = [...SlotSet.fromRanges(holding.slots)];
-  if (holding.isReturn === true) {
+  const slots = [...SlotSet.fromRanges(inventory.slots)];
+  if (inventory.isReturn === true) {
     const counts = await Promise.all(
       mastersOf(topology)
         .filter(isUp)
@@ -116,19 +116,19 @@ async function countWherever(
   const owners = slotOwners(topology);
   const ids = new Set([
     ...slots.map((slot) => owners[slot]?.id),
-    ...idsOf(evidence.holdings.flatMap((one) => [one, ...one.replicas])),
+    ...idsOf(journal.inventories.flatMap((one) => [one, ...one.replicas])),
   ]);
   const others = mastersOf(topology).filter(
-    ({ id, view, slotCount }) => id !== holding.id && ids.has(id) && (view || slotCount > 0),
+    ({ id, view, slotCount }) => id !== inventory.id && ids.has(id) && (view || slotCount > 0),
   );
   if (!others.every(isUp)) return undefined;
   // Keys that are on their way are counted twice rather than never. Old copies in slots that have moved do not count.
-  const owned = slots.filter((slot) => owners[slot]?.id === holding.id);
-  const here = await countKeysBySlot(pool.at(holding), owned);
+  const owned = slots.filter((slot) => owners[slot]?.id === inventory.id);
+  const here = await countKeysBySlot(pool.at(inventory), owned);
   const there = await Promise.all(others.map((node) => countKeysBySlot(pool.at(node), slots)));
   // Count a moved slot with at least the keys that it had then: a later loss is not due to this restart.
   return sumOf(slots, (slot) => {
     const keys = sumOf([here, ...there], (counts) => counts.get(slot) ?? 0);
-    return owners[slot]?.id === holding.id ? keys : Math.max(keys, evidence.get(slot)?.keys ?? 0);
+    return owners[slot]?.id === inventory.id ? keys : Math.max(keys, journal.get(slot)?.keys ?? 0);
   });
 }

@@ -18,14 +18,14 @@ export async function observeOwners(
   attempt: MoveAttempt,
   context: MoveContext,
 ): Promise<OfOwners | undefined> {
-  const { evidence, pool } = context;
+  const { journal, pool } = context;
   const ends = (await fetchNodes(pool.at(attempt.target), answering)).filter(({ id }) =>
     [attempt.source.id, attempt.target.id].includes(id),
   );
   const owned = SlotSet.fromRanges(ends.flatMap(({ slots }) => slots));
-  const elsewhere = [...evidence.stateOf(attempt).slots].filter((slot) => {
-    const entry = evidence.get(slot);
-    return !owned.has(slot) && entry?.legId === attempt.id && entry.keys > 0;
+  const elsewhere = [...journal.stateOf(attempt).slots].filter((slot) => {
+    const entry = journal.get(slot);
+    return !owned.has(slot) && entry?.attemptId === attempt.id && entry.keys > 0;
   });
   if (elsewhere.length === 0 || (await failedAttempts([attempt], context)).length > 0) return undefined;
   const quickPool = pool.withoutRetries();
@@ -38,5 +38,5 @@ export async function observeOwners(
   const counts = await Promise.all(masters.map((node) => countKeysBySlot(pool.at(node), ownerless)));
   const slots = ownerless.filter((slot) => counts.every((ofMaster) => !ofMaster.has(slot)));
   if (slots.length === 0) return undefined;
-  return { of: 'owners', attempt, slots, hasCopies: evidence.hasAllCopies(attempt) };
+  return { of: 'owners', attempt, slots, hasCopies: journal.hasAllCopies(attempt) };
 }

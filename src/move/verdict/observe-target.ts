@@ -15,8 +15,8 @@ import { countKeysBySlot } from '../../survey/slot-keys.ts';
 import type { MoveContext } from '../context.ts';
 import type { Ends } from '../ends.ts';
 import type { Masters } from '../journal/attempt.ts';
-import type { Evidence } from '../journal/evidence.ts';
-import type { MoveAttempt, Witness } from '../journal/records.ts';
+import type { Journal } from '../journal/journal.ts';
+import type { MoveAttempt, ServerStats } from '../journal/records.ts';
 import { isTaken } from '../protocol.ts';
 import type { KeyFates } from './key-fates.ts';
 import type { OfTarget } from './observation.ts';
@@ -29,7 +29,7 @@ const answering = { timeoutMs: 1000 };
 export function failedIn(
   { step, targetInfo }: Ends,
   attempts: readonly MoveAttempt[],
-  { evidence }: MoveContext,
+  { journal }: MoveContext,
 ): MoveAttempt[] {
   const isMember = ({ id }: NodeRef): boolean =>
     id === step.target.id || step.formerIds?.includes(id) === true;
@@ -38,13 +38,13 @@ export function failedIn(
       [attempt.target, ...attempt.targetReplicas].some(isMember) &&
       // Exclude attempts in the opposite direction, which match because `formerIds` includes former sources.
       [attempt.source, ...attempt.sourceReplicas].every(({ id }) => id !== step.target.id) &&
-      needsVerdict(attempt, targetInfo, evidence),
+      needsVerdict(attempt, targetInfo, journal),
   );
 }
 
-function needsVerdict(attempt: MoveAttempt, targetInfo: InfoFields | undefined, evidence: Evidence): boolean {
-  if (evidence.isLeftToResume(attempt)) return false;
-  return !isIntact(attempt.target, targetInfo) || evidence.stateOf(attempt).unclaimed.size > 0;
+function needsVerdict(attempt: MoveAttempt, targetInfo: InfoFields | undefined, journal: Journal): boolean {
+  if (journal.isLeftToResume(attempt)) return false;
+  return !isIntact(attempt.target, targetInfo) || journal.stateOf(attempt).unclaimed.size > 0;
 }
 
 export function byShards(attempts: readonly MoveAttempt[]): [MoveAttempt, ...MoveAttempt[]][] {
@@ -60,14 +60,14 @@ export function mastersOf(attempt: MoveAttempt, topology: Topology, pool: Client
     { master: attempt.source, replicas: attempt.sourceReplicas },
     { master: attempt.target, replicas: attempt.targetReplicas },
   ];
-  const now = (witness: Witness, replicas: readonly NodeRef[]): NodeRef => {
-    const node = nodeById(topology, witness.id);
+  const now = (stats: ServerStats, replicas: readonly NodeRef[]): NodeRef => {
+    const node = nodeById(topology, stats.id);
     // A master that has just returned may not know yet that its replica has all its slots.
     const isDeposed = node !== undefined && node.slotCount > 0 && !ownsSlots(node, topology);
     const promoted = replicas
       .flatMap(({ id }) => nodeById(topology, id) ?? [])
       .find((one) => isDeposed && isPromotedOver(one, node));
-    const { id, address, busPort } = masterNow(witness, topology, shards);
+    const { id, address, busPort } = masterNow(stats, topology, shards);
     const found = promoted ?? nodeById(topology, id);
     return found?.view === undefined ? { id, address, busPort } : refTo(found);
   };
@@ -98,7 +98,7 @@ export function mastersOf(attempt: MoveAttempt, topology: Topology, pool: Client
  */
 export async function failedAttempts(
   attempts: readonly MoveAttempt[],
-  { evidence, pool }: Pick<MoveContext, 'evidence' | 'pool'>,
+  { journal, pool }: Pick<MoveContext, 'journal' | 'pool'>,
 ): Promise<MoveAttempt[]> {
   const targets = new Map(attempts.map(({ target }) => [target.id, pool.at(target)]));
   const infos = new Map(
@@ -111,7 +111,7 @@ export async function failedAttempts(
     ),
   );
   return attempts.filter((attempt) =>
-    needsVerdict(attempt, pool.directory.unlessCutOff(infos.get(attempt.target.id)), evidence),
+    needsVerdict(attempt, pool.directory.unlessCutOff(infos.get(attempt.target.id)), journal),
   );
 }
 
@@ -146,7 +146,7 @@ export function isCutOff({ target }: MoveAttempt, { pool }: MoveContext): boolea
 }
 
 async function mayReturnWithKeys({ attempt, shown }: Scene, context: MoveContext): Promise<boolean> {
-  if (!context.evidence.isOwn(attempt) || attempt.engine === 'atomic') return false;
+  if (!context.journal.isOwn(attempt) || attempt.engine === 'atomic') return false;
   if (!isCutOff(attempt, context)) {
     const { views, targetInfo = new Map() } = shown;
     const [successor, former] = [

@@ -22,7 +22,7 @@ import { countKeysBySlot } from '../../survey/slot-keys.ts';
 import { EndChanged } from '../ends.ts';
 import type { Masters } from '../journal/attempt.ts';
 import type { Batch, Found, JournalKey } from '../journal/records.ts';
-import { type MoveAttempt, membersOf, type Witness } from '../journal/records.ts';
+import { type MoveAttempt, membersOf, type ServerStats } from '../journal/records.ts';
 import { isHalfMoved, type Move, readStates, type SlotState, type Views } from '../protocol.ts';
 import { refuseAny } from '../slot-commands.ts';
 import { askActivity, askFormer, formerWithinMs, isOfOtherStream } from './activity.ts';
@@ -44,22 +44,22 @@ interface Shown {
 }
 
 /**
- * Finds out how the witness's shard has changed; `info` is from its present master. Waits briefly for a replaced master
+ * Finds out how the server's shard has changed; `info` is from its present master. Waits briefly for a replaced master
  * to become a replica, so that a planned failover is recognized.
  */
 export async function askChange(
-  witness: Witness,
+  stats: ServerStats,
   master: Pick<NodeClient, 'id'>,
   info: InfoFields | undefined,
   context: Looking,
 ): Promise<ShardChange> {
-  if (witness.id === master.id) return changeOf(witness, info);
-  const former = await poll(() => askFormer(witness, context), {
+  if (stats.id === master.id) return changeOf(stats, info);
+  const former = await poll(() => askFormer(stats, context), {
     clock: context.clock,
     timeoutMs: formerWithinMs,
-    until: (answer) => answer?.get('role') !== 'master' || !isSameRun(witness, answer),
+    until: (answer) => answer?.get('role') !== 'master' || !isSameRun(stats, answer),
   });
-  return changeOf(witness, info, { former });
+  return changeOf(stats, info, { former });
 }
 
 /** The two shards of an attempt as they are after a failure, with methods to look up its keys there. */

@@ -5,9 +5,9 @@
 
 import { type ClusterNode, nodeById, slotHolders, type Topology } from '../../cluster/model/topology.ts';
 import { isSameRun } from '../../protocol/text/history.ts';
-import type { Holding } from '../journal/records.ts';
+import type { MasterInventory } from '../journal/records.ts';
 
-export function undoneElectionOf({ id, statistics = [] }: Holding, topology: Topology) {
+export function undoneElectionOf({ id, statistics = [] }: MasterInventory, topology: Topology) {
   const since = ({ id, view }: ClusterNode, count: 'votes' | 'refusedResyncs'): number => {
     const before = statistics.find((one) => one.id === id && isSameRun(one, view));
     const now = view?.statistics?.[count] ?? 0;

@@ -5,7 +5,7 @@ import type { NodeRef } from '../../plan/steps/step-kind.ts';
 import type { SlotRange } from '../../protocol/slots/slot-set.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import type { ShardChange } from '../../protocol/text/history.ts';
-import type { HandOver, Holding, MoveAttempt } from '../journal/records.ts';
+import type { HandOver, MasterInventory, MoveAttempt } from '../journal/records.ts';
 import type { KeyFates } from './key-fates.ts';
 
 /** What trib has seen of the failure of a target. */
@@ -27,7 +27,7 @@ type Cause =
   | { readonly cause: 'slots-without-owner'; readonly attempt: MoveAttempt; readonly hasCopies: boolean }
   | {
       readonly cause: 'master-restarted' | 'master-silent';
-      readonly master: Holding;
+      readonly master: MasterInventory;
       readonly isReplaced?: boolean;
       /** The masters whose files may still have its keys. */
       readonly sources?: readonly NodeRef[];

@@ -7,7 +7,7 @@ import type { NodeRef } from '../../plan/steps/step-kind.ts';
 import { nameOfRef } from '../../plan/steps/step-kind.ts';
 import type { SlotRange } from '../../protocol/slots/slot-set.ts';
 import { formatRanges, nameSlots, SlotSet } from '../../protocol/slots/slot-set.ts';
-import type { Damage, HandOver, Holding, MoveAttempt, Witness } from '../journal/records.ts';
+import type { Damage, HandOver, MasterInventory, MoveAttempt, ServerStats } from '../journal/records.ts';
 import type { KeyFates } from './key-fates.ts';
 import type { FailureVerdict, TargetFailure } from './verdict.ts';
 
@@ -87,7 +87,7 @@ function ofOwners(verdict: Extract<FailureVerdict, { attempt: unknown }>, slots:
       ];
 }
 
-function ofMaster(verdict: Extract<FailureVerdict, { master: Holding }>, slots: string): Words {
+function ofMaster(verdict: Extract<FailureVerdict, { master: MasterInventory }>, slots: string): Words {
   const { master, isReplaced, sources = [] } = verdict;
   const [name, [replica]] = [nameOfRef(master), master.replicas];
   if (verdict.cause === 'master-silent')
@@ -205,6 +205,6 @@ export function copyFilesOfSources(sources: readonly NodeRef[]): string {
   return `Moved keys may be missing; the details follow at the end. Copy the RDB file of ${sources.map(nameOfRef).join(' and ')} now: the next save overwrites it.`;
 }
 
-function fileOf(node: Witness): string {
+function fileOf(node: ServerStats): string {
   return `the RDB file of ${nameOfRef(node)}${node.file === undefined ? '' : ` (${node.file})`}`;
 }

@@ -19,7 +19,7 @@ import { openSlotsOf } from '../../cluster/slots/replica-slots.ts';
 import type { Context } from '../../context/context.ts';
 import { deletedKeysWarning, doubtWarning, type TribEvent, warning } from '../../context/events.ts';
 import { advice } from '../../core/advice.ts';
-import { leftEvidence } from '../../move/journal/open.ts';
+import { leftJournals } from '../../move/journal/open.ts';
 import type { Plan } from '../../plan/plan.ts';
 import { slotsOfPlan } from '../../plan/slots-of-plan.ts';
 import { stepsOf } from '../../plan/steps/kinds.ts';
@@ -83,7 +83,7 @@ export async function refusalNotes(pool: ClientPool, topology: Topology): Promis
   return (await Promise.all(notes)).flat();
 }
 
-/** For open slots whose target may have failed, unless this machine has the evidence of their move. */
+/** For open slots whose target may have failed, unless this machine has the journal of their move. */
 export function unknownLossNotes(plan: Plan, topology: Topology, context: Context): TribEvent[] {
   // A former source imports the slots of its old copies, which have their own warnings.
   const moving = SlotSet.fromRanges(
@@ -97,7 +97,7 @@ export function unknownLossNotes(plan: Plan, topology: Topology, context: Contex
     const taken = SlotSet.fromRanges(target.slots);
     return ends === 'source' ? slots.filter((slot) => !taken.has(slot)) : [];
   });
-  if (slots.length === 0 || leftEvidence(plan, topology, context).length > 0) return [];
+  if (slots.length === 0 || leftJournals(plan, topology, context).length > 0) return [];
   const cause = `trib cannot tell whether keys were lost in ${nameSlots(slots)}, or in slots that moved before them: a master may have failed during the move, and this machine has no journal of it.`;
   return [{ ...deletedKeysWarning(slots, cause), doubt: 'no-journal' }];
 }

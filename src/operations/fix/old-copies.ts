@@ -8,7 +8,7 @@ import { type HiddenKeys, oldCopiesInDoubt, slotsOfKeys } from '../../cluster/sl
 import { answeringMasters, claimantsBySlot, type SlotFacts } from '../../cluster/slots/slot-facts.ts';
 import { doubtWarning, type TribEvent } from '../../context/events.ts';
 import { groupBy, sumOf } from '../../core/collections.ts';
-import type { LeftEvidence } from '../../move/journal/folder.ts';
+import type { LeftJournal } from '../../move/journal/folder.ts';
 import { slotsOf } from '../../move/journal/left.ts';
 import { attemptsIn } from '../../move/journal/records.ts';
 import { oldCopiesWarning } from '../../move/recovery/hidden-keys.ts';
@@ -28,7 +28,7 @@ export async function askOldCopies(
   pool: ClientPool,
   { topology, facts }: { readonly topology: Topology; readonly facts: SlotFacts },
   slots: SlotSet,
-  left: readonly LeftEvidence[],
+  left: readonly LeftJournal[],
 ): Promise<OldCopies[]> {
   const claimants = claimantsBySlot(topology);
   // An attempt that was continued is in its journal twice.

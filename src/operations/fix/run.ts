@@ -29,9 +29,9 @@ import { type Confirming, confirmRequest } from '../../engine/requests/confirm.t
 import { runPlan } from '../../engine/run-plan.ts';
 import { outageWaitMs } from '../../engine/settle.ts';
 import { withContext } from '../../engine/with-context.ts';
-import type { LeftEvidence } from '../../move/journal/folder.ts';
+import type { LeftJournal } from '../../move/journal/folder.ts';
 import { slotsLeftOnSource, slotsOf } from '../../move/journal/left.ts';
-import { leftEvidence } from '../../move/journal/open.ts';
+import { leftJournals } from '../../move/journal/open.ts';
 import { recoverySteps, refuseRollBackBeforePutBack } from '../../move/recovery/earlier-runs.ts';
 import { defaultMoveOptions, type MoveOptions, type Plan, plainPlan, type Step } from '../../plan/plan.ts';
 import { withoutSlots } from '../../plan/slots-of-plan.ts';
@@ -142,7 +142,7 @@ class Repair {
     for (let round = 1; ; round++) {
       const diagnosis = await this.#diagnose();
       const { topology, findings } = diagnosis;
-      const left = this.#evidenceBeside(diagnosis);
+      const left = this.#journalsBeside(diagnosis);
       for (const one of left) this.#journaled.addAll(slotsLeftOnSource(one, topology));
       const copies = await this.#oldCopiesIn(diagnosis, left);
       this.#oldCopies = copies.notGathered;
@@ -176,8 +176,8 @@ class Repair {
   }
 
   /** That of slots which others are moving would not show what a failure has cost. */
-  #evidenceBeside({ topology, moving }: Diagnosis): LeftEvidence[] {
-    return leftEvidence(this.#bare(topology), topology, this.#context).filter(
+  #journalsBeside({ topology, moving }: Diagnosis): LeftJournal[] {
+    return leftJournals(this.#bare(topology), topology, this.#context).filter(
       (left) => slotsOf(left).within(moving.slots.ranges()).size === 0,
     );
   }
@@ -191,7 +191,7 @@ class Repair {
   }
 
   /** Old copies would bring deleted keys back, so they are gathered only on request. */
-  async #oldCopiesIn(diagnosis: Diagnosis, left: readonly LeftEvidence[]): Promise<CopiesFound> {
+  async #oldCopiesIn(diagnosis: Diagnosis, left: readonly LeftJournal[]): Promise<CopiesFound> {
     const { topology, facts, moving } = diagnosis;
     if (isRecovering(topology)) return { deletions: [], unjournaled: [], notGathered: [], gathered: [] };
     const { pool, searchOwners, deleteOldCopies } = this.#context;
@@ -301,7 +301,7 @@ class Repair {
   async *#carryOut(
     plan: Plan,
     { topology }: Diagnosis,
-    left: readonly LeftEvidence[],
+    left: readonly LeftJournal[],
     first: boolean,
   ): AsyncGenerator<TribEvent, Finished | undefined> {
     const context = first

@@ -169,7 +169,7 @@ function forget(
   savedPlans: SavedPlans,
   session: Session,
 ): void {
-  const hadCopies = savedPlans.forgetEvidenceOf(found.flatMap(({ plan }) => nodesInPlan(plan)));
+  const hadCopies = savedPlans.forgetJournalOf(found.flatMap(({ plan }) => nodesInPlan(plan)));
   for (const { file } of found) savedPlans.forget(file);
   const deleted = found.map(({ plan }) => plan.operation);
   if (session.mode === 'human')

@@ -24,7 +24,7 @@ export class Reading {
     this.#scope = scope;
     this.#context = context;
     for (const data of sets)
-      data.giveWay = (master, commands) => context.pace?.throttle.giveWay(master, context.signal, commands);
+      data.throttle = (master, commands) => context.pace?.throttle.wait(master, context.signal, commands);
     this.total = scope.countIn(sets.flatMap(({ shards }) => shards));
   }
 

@@ -51,7 +51,7 @@ export const moveSlotsKind: StepKind<MoveSlots> = {
   changes: (step, topology) => (hasMoved(step, topology) ? [] : [step.source.id, step.target.id]),
   discards: none,
   predict: ({ slots, source, target }, roles) => roles.move(slots, source.id, target.id),
-  isDone: (step, evidence) => ownsAll(step, evidence.topology) && slotsAreSettled(step, evidence),
+  isDone: (step, journal) => ownsAll(step, journal.topology) && slotsAreSettled(step, journal),
   runs: 'paired',
   pacing: 'migrate',
   follow(step, masterNow) {

@@ -37,7 +37,7 @@ export async function importKeys(step: ImportKeys, context: MoveContext): Promis
   const { masters } = step;
   const { pool } = context;
   // The source deletes its keys, so the masters save at the end of the run, also what an earlier run has sent.
-  if (!step.copy) context.evidence.addEarlierTargets(...masters);
+  if (!step.copy) context.journal.addEarlierTargets(...masters);
   const sources = poolOfSource(pool, context);
   try {
     const source = await serverOfPlan(sources, step.source, step.sourceId);
@@ -101,7 +101,7 @@ async function listKeys(
   const client = source.in(database);
   let cursor = '0';
   do {
-    await pace?.throttle.giveWay(client, signal, ['SCAN']);
+    await pace?.throttle.wait(client, signal, ['SCAN']);
     const reply = await client.callOrFail(['SCAN', cursor, 'COUNT', scanCount], { repeatable: true });
     const [next, found] = Array.isArray(reply) ? reply : [];
     cursor = String(next ?? '0');

@@ -65,7 +65,7 @@ export class DataSet {
   onRead: (position: Position) => void = () => {};
 
   /** Called by `beforeBatch`. */
-  giveWay: (master: NodeClient, commands: Iterable<string>) => Promise<void> | undefined = () => undefined;
+  throttle: (master: NodeClient, commands: Iterable<string>) => Promise<void> | undefined = () => undefined;
 
   /** Takes over `pool`. Call `survey` next, as open.ts does. */
   constructor(pool: ClientPool, crashes: CrashWatch, find: Finder, chosenDb: number) {
@@ -149,7 +149,7 @@ export class DataSet {
 
   /** Awaited before keys are listed, read or written on a master, with the names of the commands. Throws a TribError. */
   async beforeBatch(master: NodeClient, commands: Iterable<string>): Promise<void> {
-    await this.giveWay(master, commands);
+    await this.throttle(master, commands);
     await this.#crashes.before(master);
   }
 

@@ -49,7 +49,7 @@ export class KeyScan {
       const ofLane = shares.flatMap(({ own }, index) => (index % mastersAtOnce === lane ? own : []));
       return new KeyLister(data, scope, SlotSet.fromRanges(ofLane), filter);
     });
-    data.giveWay = (master, commands) => context.pace?.throttle.giveWay(master, context.signal, commands);
+    data.throttle = (master, commands) => context.pace?.throttle.wait(master, context.signal, commands);
   }
 
   /** True if slots have moved or failed over, so that keys may have come twice. */

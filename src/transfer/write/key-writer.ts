@@ -56,7 +56,7 @@ export class KeyWriter {
     const { pace, pool, signal } = this.#context;
     const served = [...this.#served];
     this.#served.clear();
-    for (const master of served) await pace?.throttle.giveWay(pool.at(master), signal);
+    for (const master of served) await pace?.throttle.wait(pool.at(master), signal);
     for (const { running } of this.#lanes.values())
       while (running.size >= (this.#runningBytes > maxRunningBytes ? 1 : batchesAtOnce))
         await Promise.race(running);

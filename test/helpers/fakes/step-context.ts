@@ -10,7 +10,7 @@ import { Observer } from '../../../src/context/observer.ts';
 import { systemClock } from '../../../src/core/clock.ts';
 import { seededRandom } from '../../../src/core/random.ts';
 import type { MoveContext } from '../../../src/move/context.ts';
-import { Evidence } from '../../../src/move/journal/evidence.ts';
+import { Journal } from '../../../src/move/journal/journal.ts';
 import { defaultMoveOptions } from '../../../src/plan/plan.ts';
 import { mastersIn } from '../../../src/plan/steps/kinds.ts';
 import { SlotSet } from '../../../src/protocol/slots/slot-set.ts';
@@ -49,7 +49,7 @@ export function stepContext(pool: ClientPool, given: Partial<MoveContext> = {}):
     joinTimeoutMs: 2000,
     isJoinTimeoutGiven: true,
     guards,
-    evidence: new Evidence(),
+    journal: new Journal(),
     failovers: {
       protect: () => {},
       deposes: async () => false,

@@ -2,7 +2,7 @@
 import { existsSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
-import { EvidenceFolder } from '../../../src/move/journal/folder.ts';
+import { JournalFolder } from '../../../src/move/journal/folder.ts';
 import { RecordFile } from '../../../src/move/journal/record-file.ts';
 import { CopyBudget } from '../../../src/move/migrate/copy-budget.ts';
 import { infoCalls, parseInfo } from '../../../src/protocol/text/info.ts';
@@ -242,7 +242,7 @@ slowDescribe('When the copies have used up their budget', () => {
   /** Gives the state folder this much free space, and lets every third batch find the budget used up. */
   async function withBudget(freeBytes: number, settings: Partial<Settings> = {}) {
     const spies = [
-      vi.spyOn(EvidenceFolder.prototype, 'freeBytes').mockReturnValue(freeBytes),
+      vi.spyOn(JournalFolder.prototype, 'freeBytes').mockReturnValue(freeBytes),
       vi.spyOn(CopyBudget.prototype, 'shareOf').mockReturnValue(3000),
     ];
     onTestFinished(() => spies.forEach((spy) => void spy.mockRestore()));
@@ -302,7 +302,7 @@ slowDescribe('When the copies have used up their budget', () => {
 });
 
 slowIt('A small move needs only the room that its keys take', async () => {
-  const small = vi.spyOn(EvidenceFolder.prototype, 'freeBytes').mockReturnValue(5e6);
+  const small = vi.spyOn(JournalFolder.prototype, 'freeBytes').mockReturnValue(5e6);
   onTestFinished(() => small.mockRestore());
   const scene = await start();
   let files: string[] = [];

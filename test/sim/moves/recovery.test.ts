@@ -140,7 +140,7 @@ it('A restart without history puts back only what follows the last surviving key
 describe('Ctrl-C', () => {
   const interrupt = async (child: Child): Promise<void> => child.kill('SIGINT');
 
-  it('leaves no evidence, and says that the target has not saved', async () => {
+  it('leaves no journal, and says that the target has not saved', async () => {
     const { move, stateDir, target } = await startWithoutCopies({ range: '0-5000' });
     const { code, text } = await move([], 1, interrupt);
     expect([code, existsSync(join(stateDir, 'moves'))]).toEqual([130, false]);

@@ -113,7 +113,7 @@ it('A target that has restarted and was failed over shows that no client wrote i
 
 it('A restarted target gets no verdict if its replica is being elected', async () => {
   const { source, target, context, attempt } = await begin();
-  context.evidence.record(attempt, [{ slot: 0, keys: 20, fromOffset: 0 }]);
+  context.journal.record(attempt, [{ slot: 0, keys: 20, fromOffset: 0 }]);
   await target.crash();
   await target.boot({ without: 'data' });
   const slots = new SlotSet([0]);

@@ -12,15 +12,15 @@ import { readingOf } from '../../protocol/text/history.ts';
 import type { InfoFields } from '../../protocol/text/info.ts';
 import { hasAppendOnlyFile, infoKeyCount } from '../../protocol/text/info.ts';
 import type { MoveContext } from '../context.ts';
-import type { Holding } from './records.ts';
+import type { MasterInventory } from './records.ts';
 
 const answering = { timeoutMs: 1000 };
 
 /**
- * Returns the holdings of the masters that the steps affect: both ends of each move, masters that get or lose a
+ * Returns the inventories of the masters that the steps affect: both ends of each move, masters that get or lose a
  * replica, and masters that are replaced.
  */
-export function holdingsOf(steps: readonly Step[], topology: Topology): Holding[] {
+export function inventoriesOf(steps: readonly Step[], topology: Topology): MasterInventory[] {
   const ends = stepsOf(steps, 'move-slots').flatMap(({ source, target }) => [source, target]);
   const copied = stepsOf(steps, 'replicate').filter(
     ({ master }) => nodeById(topology, master.id)?.view?.keyCount,
@@ -34,22 +34,22 @@ export function holdingsOf(steps: readonly Step[], topology: Topology): Holding[
     ...idsOf([...ends, ...[...stepsOf(steps, 'take-over'), ...copied].map(({ master }) => master)]),
     ...overwritten.flatMap((id) => nodeById(topology, id)?.masterId ?? []),
   ]);
-  return [...ids].flatMap((id) => holdingOf(nodeById(topology, id), topology) ?? []);
+  return [...ids].flatMap((id) => inventoryOf(nodeById(topology, id), topology) ?? []);
 }
 
 /**
  * Marks as unsaved the masters that the plan leaves for a time without a synchronized replica, unless they have an
  * append only file. No replica could replace them, so the plan must report any restart.
  */
-export async function markLeftAlone({ plan, restarts, pool, evidence }: MoveContext): Promise<void> {
+export async function markLeftAlone({ plan, restarts, pool, journal }: MoveContext): Promise<void> {
   for (const master of mastersLeftAlone(plan, restarts.topology)) {
     const info = await pool.at(master).info('persistence', answering).catch(ifFailed(undefined));
-    if (info === undefined || !hasAppendOnlyFile(info)) evidence.markUnsaved(master.id);
+    if (info === undefined || !hasAppendOnlyFile(info)) journal.markUnsaved(master.id);
   }
 }
 
-export function holdingOf(node: ClusterNode | undefined, topology: Topology): Holding | undefined {
-  // Skip a master that imports slots, because its key count includes them. The run that opened them has its holding.
+export function inventoryOf(node: ClusterNode | undefined, topology: Topology): MasterInventory | undefined {
+  // Skip a master that imports slots, because its key count includes them. The run that opened them has its inventory.
   if (node?.role !== 'master' || node.importing.length > 0 || node.view?.runId === undefined)
     return undefined;
   const { runId, keyCount, replication } = node.view;
@@ -68,11 +68,11 @@ export function holdingOf(node: ClusterNode | undefined, topology: Topology): Ho
   };
 }
 
-export function holdingInInfo(
+export function inventoryInInfo(
   { id, address, busPort }: NodeRef,
   info: InfoFields,
-  slots: Holding['slots'],
-  replicas: Holding['replicas'],
-): Holding {
+  slots: MasterInventory['slots'],
+  replicas: MasterInventory['replicas'],
+): MasterInventory {
   return { id, address, busPort, ...readingOf(info), keys: infoKeyCount(info), slots, replicas };
 }

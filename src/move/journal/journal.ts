@@ -11,39 +11,39 @@ import type { SlotRange } from '../../protocol/slots/slot-set.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import { isSameRun } from '../../protocol/text/history.ts';
 import type { StoredBatches } from './batch-records.ts';
-import type { EvidenceFolder, LeftEvidence } from './folder.ts';
+import type { JournalFolder, LeftJournal } from './folder.ts';
 import { MasterNotes } from './master-notes.ts';
 import { RecordFile, RecordsInMemory } from './record-file.ts';
 import {
   attemptsIn,
   type Batch,
   type Damage,
-  type EvidenceRecord,
   type HandOver,
-  type Holding,
+  type JournalRecord,
   type Leftover,
+  type MasterInventory,
   type MoveAttempt,
-  type SlotEvidence,
+  type SlotRecord,
 } from './records.ts';
 import type { SlotsView } from './state.ts';
 
 interface Storage {
-  /** Undefined: the evidence is only read. */
+  /** Undefined: the journal is only read. */
   readonly path: string | undefined;
-  readonly folder: EvidenceFolder;
+  readonly folder: JournalFolder;
   /** Gets the error if a file cannot be written. The move goes on without files, unless this throws. */
   onFailure?(error: TribError): void;
 }
 
-export class Evidence extends MasterNotes {
-  readonly folder: EvidenceFolder | undefined;
+export class Journal extends MasterNotes {
+  readonly folder: JournalFolder | undefined;
   readonly #storage: Storage | undefined;
-  #file: RecordFile<EvidenceRecord> | undefined;
+  #file: RecordFile<JournalRecord> | undefined;
   /** The same file after a failed write, if it has to stay. */
-  #brokenFile: RecordFile<EvidenceRecord> | undefined;
+  #brokenFile: RecordFile<JournalRecord> | undefined;
   readonly #ownIds = new Set<string>();
   readonly #stores = new Map<string, StoredBatches>();
-  readonly #seen = new Map<string, LeftEvidence['seen']>();
+  readonly #seen = new Map<string, LeftJournal['seen']>();
   /** The files that were taken over, until this one has their records. */
   #leftPaths: string[] = [];
   readonly #reviewing = new Semaphore();
@@ -69,9 +69,9 @@ export class Evidence extends MasterNotes {
   }
 
   /** The masters that have restarted without a loss that trib could find. */
-  get restartedUnharmed(): Holding[] {
+  get restartedUnharmed(): MasterInventory[] {
     const harmed = SlotSet.fromRanges([...this.damage, ...this.reported].flatMap(({ slots }) => slots));
-    return this.holdings.filter(
+    return this.inventories.filter(
       ({ id, slots }) => this.restartedIds.has(id) && harmed.within(slots).size === 0,
     );
   }
@@ -120,7 +120,7 @@ export class Evidence extends MasterNotes {
   }
 
   /** Returns the cached key lookups for an attempt of an earlier run. Undefined for the attempts of this run. */
-  seenOf({ id }: MoveAttempt): LeftEvidence['seen'] | undefined {
+  seenOf({ id }: MoveAttempt): LeftJournal['seen'] | undefined {
     return this.#seen.get(id);
   }
 
@@ -157,33 +157,35 @@ export class Evidence extends MasterNotes {
    * Records what the masters have as a plan begins. Earlier statistics are kept, and so is the whole earlier record of
    * a master that has restarted since, because the restart is judged against it.
    */
-  beginHoldings(holdings: readonly Holding[]): void {
-    const begun = holdings.flatMap((holding) => {
-      const { runId, statistics = holding.statistics } =
-        this.holdings.find(({ id }) => id === holding.id) ?? holding;
-      return isSameRun({ runId }, holding) ? { ...holding, statistics } : [];
+  beginInventories(inventories: readonly MasterInventory[]): void {
+    const begun = inventories.flatMap((inventory) => {
+      const { runId, statistics = inventory.statistics } =
+        this.inventories.find(({ id }) => id === inventory.id) ?? inventory;
+      return isSameRun({ runId }, inventory) ? { ...inventory, statistics } : [];
     });
-    this.setHoldings(begun);
+    this.setInventories(begun);
   }
 
-  addUnjournaled(slots: Holding['slots']): void {
+  addUnjournaled(slots: MasterInventory['slots']): void {
     if (slots.length > 0) this.#addBesideAttempts({ type: 'unjournaled', slots });
   }
 
-  setHoldings(holdings: readonly Holding[]): void {
-    this.#addBesideAttempts({ type: 'holdings', holdings });
+  setInventories(inventories: readonly MasterInventory[]): void {
+    this.#addBesideAttempts({ type: 'holdings', holdings: inventories });
   }
 
   /** Forgets the election statistics of a master's shard, so that an undone election is reported only once. */
   dropStatistics(masterId: string): void {
-    this.setHoldings(
-      this.holdings.filter(({ id }) => id === masterId).map(({ statistics: _, ...holding }) => holding),
+    this.setInventories(
+      this.inventories
+        .filter(({ id }) => id === masterId)
+        .map(({ statistics: _, ...inventory }) => inventory),
     );
   }
 
-  addUnsaved(holdings: readonly Holding[]): void {
-    if (holdings.length > 0) this.setHoldings(holdings);
-    for (const { id } of holdings) this.markUnsaved(id);
+  addUnsaved(inventories: readonly MasterInventory[]): void {
+    if (inventories.length > 0) this.setInventories(inventories);
+    for (const { id } of inventories) this.markUnsaved(id);
   }
 
   /** Notes a source of an earlier run whose target lacks keys: see `mayHaveLastCopy`. */
@@ -192,7 +194,7 @@ export class Evidence extends MasterNotes {
   }
 
   /** Copies the records of ended runs into this journal, and deletes their files once the copy is synced. */
-  async takeOver(left: readonly LeftEvidence[]): Promise<void> {
+  async takeOver(left: readonly LeftJournal[]): Promise<void> {
     if (left.length === 0) return;
     this.#leftPaths = left.map(({ path }) => path);
     for (const record of left.flatMap(({ records }) => records)) this.#add(record);
@@ -204,7 +206,7 @@ export class Evidence extends MasterNotes {
     if (this.#file !== undefined) this.folder?.remove(this.#leftPaths.splice(0));
   }
 
-  record(attempt: MoveAttempt, slots: readonly SlotEvidence[]): void {
+  record(attempt: MoveAttempt, slots: readonly SlotRecord[]): void {
     if (slots.length === 0) return;
     if (!this.hasAttempt(attempt.id)) this.#begin(attempt);
     const plain = slots.map(({ slot, keys, fromOffset, toOffset }) => ({ slot, keys, fromOffset, toOffset }));
@@ -215,7 +217,7 @@ export class Evidence extends MasterNotes {
   recordArrival(slots: readonly number[], toOffset: number): void {
     const entries = slots.flatMap((slot) => this.get(slot) ?? []);
     const open = entries.filter((entry) => entry.fromOffset !== undefined && entry.toOffset === undefined);
-    for (const [id, some] of groupBy(open, ({ legId }) => legId))
+    for (const [id, some] of groupBy(open, ({ attemptId }) => attemptId))
       this.record(
         this.stateOf({ id }).attempt,
         some.map((entry) => ({ ...entry, toOffset })),
@@ -229,7 +231,8 @@ export class Evidence extends MasterNotes {
   markSent(slots: readonly number[]): number[] {
     const entries = slots.flatMap((slot) => this.get(slot) ?? []);
     return this.attempts.flatMap((attempt) => {
-      const own = attempt.engine === 'atomic' ? entries.filter(({ legId }) => legId === attempt.id) : [];
+      const own =
+        attempt.engine === 'atomic' ? entries.filter(({ attemptId }) => attemptId === attempt.id) : [];
       const unsent = own.filter(({ fromOffset }) => fromOffset === undefined);
       this.record(
         attempt,
@@ -270,8 +273,8 @@ export class Evidence extends MasterNotes {
   }
 
   /** Records that the attempt's keys up to the end of this batch must not be put back again. */
-  recordPutBack({ legId, position, keys }: Batch): void {
-    this.#add({ type: 'put-back', legId, position: position + keys.length });
+  recordPutBack({ attemptId, position, keys }: Batch): void {
+    this.#add({ type: 'put-back', legId: attemptId, position: position + keys.length });
   }
 
   recordDamage(damage: Damage): void {
@@ -372,7 +375,7 @@ export class Evidence extends MasterNotes {
       unlessSystemError(() => renameFile(file.path, folder.pathAfterEnd(file.path)));
   }
 
-  #add(record: EvidenceRecord): void {
+  #add(record: JournalRecord): void {
     this.apply(record);
     try {
       this.#file?.append(record);
@@ -386,12 +389,12 @@ export class Evidence extends MasterNotes {
     this.#restorableIds.add(attempt.id);
     this.#add({ type: 'leg', leg: attempt });
     if (this.attemptCount > 1) return;
-    this.setHoldings(this.holdings);
+    this.setInventories(this.inventories);
     for (const handOver of this.handOvers) this.setHandOver(handOver);
   }
 
   /** Adds a record, but only in memory before the first attempt, so that a run that moves nothing leaves no file. */
-  #addBesideAttempts(record: EvidenceRecord): void {
+  #addBesideAttempts(record: JournalRecord): void {
     if (this.attemptCount === 0) this.apply(record);
     else this.#add(record);
   }
