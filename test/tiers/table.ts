@@ -118,6 +118,7 @@ export const sampled: readonly string[] = [
     'large-master',
     'moves',
     'precautions',
+    'shared-copies',
     'unsaved',
   ),
   ...within('operations', 'both-engines', 'plans/rebalance'),
