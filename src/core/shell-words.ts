@@ -37,6 +37,11 @@ function inHex(text: string): string {
   return `$'${Buffer.from(text).toString('hex').replace(/../g, '\\x$&')}'`;
 }
 
+/** Returns the path as an operand, which a command must not take for a flag. */
+export function pathOperand(path: string): string {
+  return /^-./.test(path) ? `./${path}` : path;
+}
+
 export function shellLine(words: readonly string[]): string {
   return words.map(shellWord).join(' ');
 }

@@ -54,6 +54,7 @@ import { verify as runVerify } from '../operations/verify/run.ts';
 import { wait as runWait } from '../operations/wait/run.ts';
 import { type Address, chosenDatabase, type Endpoint, parseEndpoints } from '../protocol/text/addresses.ts';
 import { targetDatabase } from '../transfer/live/slash-zero.ts';
+import { withLoginOptions } from './login-hints.ts';
 import { checkNames, type KnownOption } from './names.ts';
 import {
   commonShape,
@@ -141,7 +142,11 @@ function checked<Options extends OperationOptions>(
     refuseWrong(Reflect.get(options, 'moveOptions') ?? {}, moveShape, 'options');
     const { credentials, sourceCredentials, client, secretValue } = options;
     const logins = [credentials, sourceCredentials, client?.credentials, client?.proxy, client?.sourceProxy];
-    yield* hiding([...logins, { password: secretValue }], operation, options);
+    try {
+      yield* hiding([...logins, { password: secretValue }], operation, options);
+    } catch (error) {
+      throw withLoginOptions(error);
+    }
   };
 }
 

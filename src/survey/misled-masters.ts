@@ -96,7 +96,7 @@ function describe({ master, other }: Suspect, topology: Topology): Finding {
       'Restore these slots from a backup, or from the files of the former master. Copy those before it starts',
       restore,
     ),
-    isBlank ? admit : endReport([master], topology),
+    ...(isBlank ? [admit] : endReport([master], topology)),
   ]);
 }
 
@@ -107,17 +107,22 @@ function describePair({ master, other }: Suspect, topology: Topology): Finding {
   return withRemedies(finding('foreign-data', 'error', message, [master, other]), [
     inspect('Count the keys in the slots of each', commandLine`trib keys ${seeds} --count --node NODE`),
     inspect('Restore only those from a backup', commandLine`trib restore FILE ${seeds} --range SLOTS`),
-    endReport([master, other], topology),
+    ...endReport([master, other], topology),
   ]);
 }
 
-function endReport(masters: readonly ClusterNode[], topology: Topology): Remedy {
+/** Only a failover ends the report, so a shard without a replica has to get one first. */
+function endReport(masters: readonly [ClusterNode, ...ClusterNode[]], topology: Topology): Remedy[] {
   const [replica] = masters.flatMap(({ id }) => replicasOf(topology, id));
-  return {
+  const seeds = seedsOf(topology);
+  const failover: Remedy = {
     action: 'run',
     text: 'Then fail over, which ends this report',
-    command: commandLine`trib failover ${seedsOf(topology)} ${replica === undefined ? 'REPLICA' : nameOfNode(replica)}`,
+    command: commandLine`trib failover ${seeds} ${replica === undefined ? 'NEW_HOST:PORT' : nameOfNode(replica)}`,
   };
+  if (replica !== undefined) return [failover];
+  const add = commandLine`trib add-node NEW_HOST:PORT ${seeds} --replica --master-id ${nameOfNode(masters[0])}`;
+  return [inspect('Add a replica', add), { ...failover, action: 'inspect' }];
 }
 
 function withRemedies(found: Finding, remedies: readonly Remedy[]): Finding {

@@ -167,3 +167,13 @@ it('reshard takes from, to, slots and range as the command does', async () => {
     { first: 200, last: 200 },
   ]);
 });
+
+it.each([undefined, { password: 'wrong-secret' }])(
+  'advises its own option for the login %j',
+  async (credentials) => {
+    await using cluster = await startCluster({ masters: 1, password: 'right-secret' });
+    const error = await run('check', { seeds: cluster.addresses, credentials }).catch((thrown) => thrown);
+    expect(error).toMatchObject({ code: 'auth', hint: expect.stringContaining('the option credentials') });
+    expect(error.hint).not.toMatch(/REDISCLI_AUTH|--/);
+  },
+);

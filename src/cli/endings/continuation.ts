@@ -2,6 +2,7 @@
 
 import { commandLine, inMessage } from '../../core/advice.ts';
 import { SOURCE_PASSWORD } from '../../core/password-variables.ts';
+import { pathOperand } from '../../core/shell-words.ts';
 import type { Session } from '../session.ts';
 
 /**
@@ -16,7 +17,7 @@ export function commandToContinue(
 ): string {
   return planFile === undefined
     ? commandLine`trib ${withoutFile} ${seeds} --yes ${flags}`
-    : commandLine`trib apply ${planFile} --yes ${flags}`;
+    : commandLine`trib apply ${pathOperand(planFile)} --yes ${flags}`;
 }
 
 /** `aim`: "To continue" */

@@ -135,10 +135,12 @@ export function remediesFor(
         ),
       ];
     case 'majority-at-risk':
+      // The finding has its own remedy if failovers can end the risk. Fewer than three masters never have a spare vote.
+      if (slotHolders(topology).length < 3) return [];
       return [
         inspect(
-          'Promote replicas on other hosts or in other zones',
-          commandLine`trib failover ${seed} REPLICA`,
+          'Move masters to further hosts or zones, until each has fewer than half of them',
+          commandLine`trib replace-node ${seed} ${argumentFor(node)} NEW_HOST:PORT`,
         ),
       ];
     case 'no-failover-majority':

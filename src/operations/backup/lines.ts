@@ -8,6 +8,7 @@ import { notice } from '../../cli/views/terminal/text.ts';
 import { advice } from '../../core/advice.ts';
 import { byteCount } from '../../core/byte-count.ts';
 import { counted } from '../../core/counted.ts';
+import { pathOperand } from '../../core/shell-words.ts';
 import { NODES_FILE } from '../../plan/backup-manifest.ts';
 import { formatAddress, sameAddress } from '../../protocol/text/addresses.ts';
 
@@ -45,7 +46,7 @@ function terminalLines(event: EventOf<'backup-made'>, session: Session): string[
     ...notice('done', `${saved} to ${event.dir} (${byteCount(total('bytes'))})`, session),
     ...notice(
       'note',
-      `To restore them: ${messageWithAccess(advice`trib restore ${event.dir} HOST:PORT`, session.sides)}`,
+      `To restore them: ${messageWithAccess(advice`trib restore ${pathOperand(event.dir)} HOST:PORT`, session.sides)}`,
       session,
     ),
   ];

@@ -12,6 +12,7 @@ import { advice, inMessage } from '../../core/advice.ts';
 import { counted } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
 import { asAlternative, type HintPart } from '../../core/hint.ts';
+import { pathOperand } from '../../core/shell-words.ts';
 import { describeUse } from '../../plan/empty-node.ts';
 import { keysByNode } from '../../plan/steps/wipe.ts';
 import { SLOT_COUNT } from '../../protocol/slots/key-slot.ts';
@@ -162,7 +163,7 @@ function growAround(
             ? [advice`trib scale ${seed} --add ${shards.join()} --replicas ${request.replicas}`]
             : []),
         ]
-      : [advice`trib apply ${file}`];
+      : [advice`trib apply ${pathOperand(file)}`];
   const lines = [...(single.slotCount < SLOT_COUNT ? [advice`trib fix ${seed}`] : []), ...growth];
   return [
     `${seed} has ${counted(keysOf(single), 'key')} and knows no other node, like a former single server.`,
@@ -180,7 +181,8 @@ function keepCluster(member: ClusterNode, topology: Topology, { addresses, file 
   if (repairs.length > 0) return [cause, ...repairs];
   if (outside.length === 0 || outside.some(describeUse))
     return [cause, `To see it: ${advice`trib check ${seed}`}`];
-  if (file !== undefined) return [cause, `To make it match the file: ${advice`trib apply ${file}`}`];
+  if (file !== undefined)
+    return [cause, `To make it match the file: ${advice`trib apply ${pathOperand(file)}`}`];
   const additions = outside.map((node) => `\n  ${advice`trib add-node ${nameOfNode(node)} ${seed}`}`);
   return [cause, `To keep it and add the rest, as masters or with --replica:${additions.join('')}`];
 }

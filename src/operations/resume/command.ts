@@ -36,6 +36,7 @@ import type { RunningJob } from '../../context/jobs/messages.ts';
 import { advice, commandLine } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
 import { asAlternative, asState, hintText } from '../../core/hint.ts';
+import { pathOperand } from '../../core/shell-words.ts';
 import { nodesInPlan } from '../../plan/assess.ts';
 import { describeBarred } from '../../plan/hold-followers.ts';
 import type { Plan } from '../../plan/plan.ts';
@@ -89,7 +90,7 @@ export class Resume extends TribCommand {
     const all = plansIn(savedPlans, flags.forget);
     for (const file of savedPlans.unreadable())
       session.writeError(
-        `Skipping ${file}, which this trib cannot read as a plan. For the reason: ${commandLine`trib apply ${file} --dry-run`}\n`,
+        `Skipping ${file}, which this trib cannot read as a plan. For the reason: ${commandLine`trib apply ${pathOperand(file)} --dry-run`}\n`,
       );
     const found =
       seeds.length === 0 ? await besideTheirClusters(all, accessFor) : await ofCluster(all, seeds, session);
@@ -238,7 +239,7 @@ function severalToForget(found: readonly EarlierRun[]): TribError {
 
 function severalPlans(found: readonly EarlierRun[]): TribError {
   const list = found.map(
-    (candidate) => `  ${advice`trib apply ${candidate.file}`}\n    # ${describeRun(candidate)}`,
+    (candidate) => `  ${advice`trib apply ${pathOperand(candidate.file)}`}\n    # ${describeRun(candidate)}`,
   );
   return new TribError('usage', `${found.length} plans are unfinished. Choose one.`, {
     hint: [
@@ -263,7 +264,7 @@ function refuseAbandoned(candidate: EarlierRun, savedPlans: SavedPlans): void {
     unchanged: true,
     reason: 'plan-outdated',
     hint: [
-      `To run it anyway:\n  ${advice`trib apply ${file} --yes`}`,
+      `To run it anyway:\n  ${advice`trib apply ${pathOperand(file)} --yes`}`,
       asAlternative(`To delete it:\n  ${advice`trib resume ${cluster} --forget`}`),
     ],
   });

@@ -1,5 +1,6 @@
 /** Follows the advice on a screen word for word, and finds the job done. */
 import { expect, it, onTestFinished } from 'vitest';
+import { commandToContinue } from '../../../src/cli/endings/continuation.ts';
 import type { NextCommand } from '../../../src/core/next.ts';
 import { wordsOfLine } from '../../../src/core/shell-words.ts';
 import { keySlot } from '../../../src/protocol/slots/key-slot.ts';
@@ -195,4 +196,11 @@ it('add-node of a master that the members have forgotten advises the repair that
   const refused = await trib(['add-node', c.address, a.address, '--json']);
   const next: NextCommand[] = JSON.parse(refused.stdout).error.next;
   expect(next.map(({ command }) => command)).toEqual([['trib', 'fix', `${a.address},${c.address}`]]);
+});
+
+it.each([
+  ['-p.json', './-p.json'],
+  ['plans/-p.json', 'plans/-p.json'],
+])('The plan %s is advised as an operand, and not as a flag', (file, operand) => {
+  expect(wordsOfLine(commandToContinue('', file, []))).toEqual(['trib', 'apply', operand, '--yes']);
 });

@@ -61,6 +61,24 @@ describe('spreading masters', () => {
   });
 });
 
+describe('a majority of masters on one host', () => {
+  const curesOf = (shards: number[][]): (string | undefined)[] =>
+    findProblems(clusterOn(shards)).flatMap(({ kind, cure }) => (kind === 'majority-at-risk' ? [cure] : []));
+
+  it.each([
+    ['there is no replica', [[1], [2], [2]]],
+    ['there are only two hosts', Array(3).fill([2, 1])],
+  ])('is advised to move a master, and no failover, if %s', (_, shards) => {
+    expect(curesOf(shards)).toEqual([
+      expect.stringMatching(/^[^`]*`trib replace-node \S+ 10\.0\.0\.2:\d+ NEW/),
+    ]);
+  });
+
+  it('gets no advice to move one of two masters, which would leave the risk as it is', () => {
+    expect(curesOf([[1], [2]])).toEqual([undefined, undefined]);
+  });
+});
+
 describe('freeing a host', () => {
   const promoted = (topology: Topology): string[] =>
     planAwayFrom(

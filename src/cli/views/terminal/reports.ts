@@ -2,6 +2,7 @@
 
 import type { Finished, TribEvent } from '../../../context/events.ts';
 import { advice } from '../../../core/advice.ts';
+import { pathOperand } from '../../../core/shell-words.ts';
 import type { Plan } from '../../../plan/plan.ts';
 import { formatAddress } from '../../../protocol/text/addresses.ts';
 import { messageWithAccess } from '../../access/advised-access.ts';
@@ -15,7 +16,7 @@ export function reportLines(event: TribEvent, session: Session): string[] {
   if (event.type !== 'plan-saved') return [];
   return notice(
     'note',
-    `Saved the plan to ${event.file}. To run it: ${messageWithAccess(advice`trib apply ${event.file}`, session.sides)}`,
+    `Saved the plan to ${event.file}. To run it: ${messageWithAccess(advice`trib apply ${pathOperand(event.file)}`, session.sides)}`,
     session,
   );
 }
