@@ -30,7 +30,10 @@ export interface Unsaved {
   readonly reported: readonly Damage[];
 }
 
-/** Stores the records. Ignores file errors, so without a writable folder nothing is remembered. */
+/**
+ * Stores the records, whose files call an inventory "holding". Ignores file errors, so without a writable folder nothing is
+ * remembered.
+ */
 export class UnsavedFolder {
   readonly #dir: string;
 
@@ -42,25 +45,28 @@ export class UnsavedFolder {
   read(nowMs: number): Unsaved[] {
     const { texts, count, flag, slots } = fieldSchemas();
     const schema = v.object({
-      ...{ atMs: count, inventory: inventorySchema(), giverIds: texts },
+      ...{ atMs: count, holding: inventorySchema(), giverIds: texts },
       ...{ mustSave: flag, reported: v.array(damageSchema()) },
       planned: v.optional(slots),
       latest: v.optional(v.object({ slots, keys: count })),
     });
-    const all = (unlessSystemError(() => readdirSync(this.#dir)) ?? []).flatMap(
+    const stored = (unlessSystemError(() => readdirSync(this.#dir)) ?? []).flatMap(
       (name) =>
         tryParseJson(unlessSystemError(() => readFileSync(join(this.#dir, name), 'utf8')) ?? '', schema) ??
         [],
     );
+    const all = stored.map(({ holding, ...others }) => ({ ...others, inventory: holding }));
     const old = all.filter(({ atMs }) => nowMs - atMs > keptForMs);
     this.remove(old.map(({ inventory }) => inventory));
     return all.filter((one) => !old.includes(one));
   }
 
-  write(unsaved: Unsaved): void {
+  write({ inventory, ...others }: Unsaved): void {
     unlessSystemError(() => {
       makeFolder(this.#dir);
-      writeFileSync(this.pathOf(unsaved.inventory), JSON.stringify(unsaved), { mode: 0o600 });
+      writeFileSync(this.pathOf(inventory), JSON.stringify({ ...others, holding: inventory }), {
+        mode: 0o600,
+      });
     });
   }
 
