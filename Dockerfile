@@ -1,5 +1,5 @@
 # A cluster for the tests of other projects: see docs/local-clusters.md. Run "npm ci && npm pack" first.
-FROM node:24-slim
+FROM node:26-slim
 WORKDIR /trib
 COPY trib-*.tgz scripts/service.mjs ./
 RUN npm install --no-audit --no-fund ./trib-*.tgz

@@ -54,7 +54,7 @@ export default defineConfig(({ mode }) => ({
     // Test files share the modules of their worker: loading src/ again for each takes longer than the tests of pure code.
     isolate: false,
     // Without it, each project and each run transforms src/ again.
-    experimental: { fsModuleCache: true },
+    fsModuleCache: true,
     // Ends tests that hang; on a busy machine a test that starts a dozen servers takes a minute.
     testTimeout: 180_000,
     hookTimeout: 180_000,

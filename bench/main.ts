@@ -49,11 +49,6 @@ const groups: Readonly<Record<string, () => Promise<Row[]>>> = {
   testing: testingRows,
 };
 
-if (process.env['NODE_EXTRA_CA_CERTS'])
-  process.stderr.write(
-    'NODE_EXTRA_CA_CERTS slows down each start of Node.js 20. Unset it to measure trib alone.\n',
-  );
-
 const chosen = process.argv.slice(2);
 const unknown = chosen.filter((name) => groups[name] === undefined);
 const [first, revision, ...chosenParts] = chosen;

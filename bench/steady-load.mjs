@@ -16,7 +16,7 @@ for (let dueMs = performance.now(); !isOver; dueMs += 2) {
   if (isEarly) await sleep(dueMs - performance.now());
   const startMs = isEarly ? performance.now() : dueMs;
   socket.write(`${`${command}\r\n`.repeat(9)}ECHO end\r\n`);
-  for (let text = ''; !text.endsWith('end\r\n'); ) text += (await once(socket, 'data'))[0];
+  for (let text = ''; !text.endsWith('end\r\n');) text += (await once(socket, 'data'))[0];
   waits.push(performance.now() - startMs);
 }
 socket.destroy();

@@ -3,8 +3,7 @@
 const { homedir } = require('node:os');
 const { join } = require('node:path');
 
-const words = process.argv.slice(2);
-const [first = ''] = words;
+const [, , first = ''] = process.argv;
 
 /** oclif asks for the home folder while it is loaded. Without HOME, that throws for an unknown user ID. */
 function allowUnknownUser() {
@@ -25,7 +24,6 @@ if (['--version', '-v', 'version'].includes(first)) {
   process.stdout.write(`${name}/${version} ${process.platform}-${process.arch} node-${process.version}\n`);
 } else {
   allowUnknownUser();
-  const isCommand = /^[a-z][a-z-]*$/.test(first) && !words.includes('--help');
-  const { main } = require('./load-program.js')('trib', isCommand ? first : undefined);
+  const { main } = require('./load-program.js')('trib');
   main(join(__dirname, '..'));
 }

@@ -3,7 +3,7 @@ import { build } from 'esbuild';
 
 export const commonJs = {
   format: 'cjs',
-  // Neither jest nor code from the cache of bin/load-program.js can use import().
+  // jest cannot use import().
   supported: { 'dynamic-import': false },
   define: { 'import.meta.url': 'moduleUrl' },
   banner: { js: "const moduleUrl = require('node:url').pathToFileURL(__filename).href;" },
@@ -28,7 +28,7 @@ export function buildPrograms(outdir, external) {
     ...commonJs,
     bundle: true,
     platform: 'node',
-    target: 'node20',
+    target: 'node26',
     logLevel: 'warning',
     external,
     minify: true,

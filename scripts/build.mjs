@@ -40,7 +40,7 @@ const external = Object.keys({ ...dependencies, ...peerDependencies }).filter(
 const shared = {
   bundle: true,
   platform: 'node',
-  target: 'node20',
+  target: 'node26',
   external,
   logLevel: 'warning',
   metafile: true,
@@ -64,8 +64,7 @@ const library = await build({
 
 await build({ ...shared, ...commonJs, entryPoints: api, outdir: `${outdir}/cjs` });
 
-// ES modules are bundled, because code from the cache of bin/load-program.js cannot use import(), and require() cannot
-// load them before Node.js 20.19.
+// These packages are bundled, because their many small files load slowly.
 const esModules = ['ora', 'fast-string-width', 'inquirer'];
 const programs = await buildPrograms(
   `${outdir}/programs`,

@@ -17,7 +17,7 @@ export async function loadSource(root, name, lines) {
       bundle: true,
       packages: 'external',
       platform: 'node',
-      target: 'node20',
+      target: 'node26',
       format: 'esm',
       outfile,
     });

@@ -3,7 +3,6 @@
 import { spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
-import { runBundled } from './run-bundled.mjs';
 
 /**
  * A search is NAME.ts in test/sim/searches or test/e2e/searches, with these `args`, or a run of `vitest` in
@@ -217,7 +216,7 @@ if (name === undefined) {
   const { install, vitest, env } = searches[name];
   if (install !== undefined) run('scripts/install-servers.sh', install);
   run(process.execPath, ['scripts/build.mjs']);
-  if (vitest === undefined) await runBundled(fileOf(name), args);
+  if (vitest === undefined) run(process.execPath, [fileOf(name), ...args]);
   else
     run(process.execPath, ['node_modules/vitest/vitest.mjs', 'run', ...vitest, ...args], {
       ...env,

@@ -2,8 +2,7 @@
 // inside, so it runs on systems like this one.
 import { execFile } from 'node:child_process';
 import { createHash } from 'node:crypto';
-import { chmod, copyFile, cp, mkdir, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
-import { createRequire } from 'node:module';
+import { cp, mkdir, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join, relative, resolve } from 'node:path';
 import { promisify } from 'node:util';
@@ -50,19 +49,13 @@ try {
 
   const config = {
     main: resolve('scripts/executable.cjs'),
-    output: join(folder, 'trib.blob'),
+    output: target,
     disableExperimentalSEAWarning: true,
     assets: { index, ...Object.fromEntries(files.map((name) => [name, join(root, name)])) },
   };
   await writeFile(join(folder, 'sea.json'), JSON.stringify(config));
-  await run(process.execPath, ['--experimental-sea-config', join(folder, 'sea.json')]);
   await mkdir(dirname(target), { recursive: true });
-  await copyFile(process.execPath, target);
-  await chmod(target, 0o755);
-  const postject = join(dirname(createRequire(import.meta.url).resolve('postject')), 'cli.js');
-  const fuse = ['--sentinel-fuse', 'NODE_SEA_FUSE_fce680ab2cc467b6e072b8b5df1996b2'];
-  const segment = process.platform === 'darwin' ? ['--macho-segment-name', 'NODE_SEA'] : [];
-  await run(process.execPath, [postject, target, 'NODE_SEA_BLOB', config.output, ...fuse, ...segment]);
+  await run(process.execPath, ['--build-sea', join(folder, 'sea.json')]);
   process.stdout.write(`${target}\n`);
 } finally {
   await rm(folder, { recursive: true, force: true });

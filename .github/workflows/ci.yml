@@ -19,7 +19,7 @@ jobs:
     timeout-minutes: 45
     container:
       # scripts/install-servers.sh needs Debian 12, root and micromamba. The Node.js is that of the Dockerfile.
-      image: node:24-bookworm
+      image: node:26-bookworm
       # Tests wait for killed processes to disappear, so orphans have to be reaped.
       options: --init
     steps:
@@ -32,36 +32,18 @@ jobs:
           init-shell: none
       - run: .ci/run ${{ matrix.subject }}
 
-  # The oldest and the newest Node.js.
-  quick:
-    strategy:
-      fail-fast: false
-      matrix:
-        node: [20, 26]
-    runs-on: ubuntu-latest
-    timeout-minutes: 15
-    steps:
-      - uses: actions/checkout@v7
-      - uses: actions/setup-node@v7
-        with:
-          node-version: ${{ matrix.node }}
-          cache: npm
-      - run: npm ci
-      - run: npm test
-
-  # What users run inside their own tests, and the code below it, on each system and version of Node.js.
+  # What users run inside their own tests, and the code below it, on each system.
   systems:
     strategy:
       fail-fast: false
       matrix:
         os: [ubuntu-latest, macos-latest, windows-latest]
-        node: [20, 22, 24]
     runs-on: ${{ matrix.os }}
     steps:
       - uses: actions/checkout@v7
       - uses: actions/setup-node@v7
         with:
-          node-version: ${{ matrix.node }}
+          node-version: 26
           cache: npm
       - run: npm ci
       - run: npx vitest run --project unit --project bundled test/core test/cluster test/plan test/protocol test/testing test/e2e/apps/testing

@@ -16,7 +16,7 @@ jobs:
       - uses: actions/checkout@v7
       - uses: actions/setup-node@v7
         with:
-          node-version: 24
+          node-version: 26
       - name: Compare the tag with the version
         run: |
           version=$(node -p 'require("./package.json").version')
@@ -43,7 +43,7 @@ jobs:
       - uses: actions/checkout@v7
       - uses: actions/setup-node@v7
         with:
-          node-version: 24
+          node-version: 26
       - run: npm ci
       - run: npm run package
       # Adding trib to Node.js invalidates its signature, and macOS kills such a program.
@@ -70,11 +70,11 @@ jobs:
     steps:
       - uses: actions/setup-node@v7
         with:
-          node-version: 24
+          node-version: 26
       - uses: actions/download-artifact@v8
         with:
           name: package
-      # Trusted publishing needs id-token and npm 11.5.1, which Node.js 24 includes.
+      # Trusted publishing needs id-token and npm 11.5.1, which Node.js 26 includes.
       - run: npm publish ./trib-*.tgz --provenance --access public
 
   image:

@@ -23,7 +23,7 @@ export class KeyChecksums {
   has(name: KeyName): boolean {
     const [sorted, value] = [this.#sorted(), checksumOf(name)];
     let first = 0;
-    for (let end = sorted.length; first < end; ) {
+    for (let end = sorted.length; first < end;) {
       const middle = (first + end) >>> 1;
       if ((sorted[middle] as number) < value) first = middle + 1;
       else end = middle;

@@ -1,7 +1,7 @@
 /** Finds when the certificate of a node stops working: when the first member of its chain expires. */
 import { X509Certificate } from 'node:crypto';
 import { type DetailedPeerCertificate, rootCertificates } from 'node:tls';
-import { getOrAdd, minBy } from '../core/collections.ts';
+import { minBy } from '../core/collections.ts';
 import { codeOf } from '../core/file-errors.ts';
 import { foreign } from '../core/secrets.ts';
 import type { Validity } from '../protocol/text/validity.ts';
@@ -35,7 +35,7 @@ export function validityOf(
   const ofOwn = firstToEnd(sent.slice(0, 1));
   if (trusted === undefined || firstToEnd(sent)?.authority === undefined) return ofOwn;
   const chain = sent.slice(0, 1);
-  for (let last = sent[0]; last !== undefined; ) {
+  for (let last = sent[0]; last !== undefined;) {
     const issuer = issuerOf(last, parsed(trusted)) ?? issuerOf(last, sent);
     last = chain.some(({ fingerprint256 }) => fingerprint256 === issuer?.fingerprint256) ? undefined : issuer;
     if (last !== undefined) chain.push(last);
@@ -55,7 +55,7 @@ function issuerOf(one: X509Certificate, candidates: readonly X509Certificate[]):
 const parsedFiles = new WeakMap<readonly Buffer[], X509Certificate[]>();
 
 function parsed(files: readonly Buffer[]): X509Certificate[] {
-  return getOrAdd(parsedFiles, files, () => {
+  return parsedFiles.getOrInsertComputed(files, () => {
     const text = (files.length === 0 ? rootCertificates : files).join('\n');
     const blocks = text.match(/-----BEGIN [A-Z ]*CERTIFICATE-----[^-]*-----END [A-Z ]*CERTIFICATE-----/g);
     return (blocks ?? []).flatMap((block) => {

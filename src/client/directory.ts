@@ -1,6 +1,6 @@
 /** Remembers for one operation what discovery has found out about servers and their addresses. */
 
-import { getOrAdd, groupBy } from '../core/collections.ts';
+import { groupBy } from '../core/collections.ts';
 import type { TribError } from '../core/errors.ts';
 import { type Address, formatAddress } from '../protocol/text/addresses.ts';
 import { replicationIdOf } from '../protocol/text/history.ts';
@@ -83,7 +83,7 @@ export class Directory {
   }
 
   livenessAt(address: Address): Liveness {
-    return getOrAdd(this.#liveness, formatAddress(address), () => new Liveness());
+    return this.#liveness.getOrInsertComputed(formatAddress(address), () => new Liveness());
   }
 
   /**

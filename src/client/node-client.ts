@@ -5,7 +5,6 @@
 
 import { isIP } from 'node:net';
 import type { Clock } from '../core/clock.ts';
-import { getOrAdd } from '../core/collections.ts';
 import { TribError } from '../core/errors.ts';
 import { growing, retry } from '../core/poll.ts';
 import { type Address, type Credentials, formatAddress } from '../protocol/text/addresses.ts';
@@ -162,7 +161,7 @@ export class NodeClient {
   }
 
   #sibling(purpose: string, options: ClientOptions): NodeClient {
-    return getOrAdd(this.#siblings, purpose, () => {
+    return this.#siblings.getOrInsertComputed(purpose, () => {
       const relations = { proof: this.#proof, first: this.#first };
       const client = new NodeClient(this.address, options, this.#clock, relations);
       if (this.#connector.isClosed) client.close();

@@ -3,7 +3,6 @@
  * proves that it leads to that node.
  */
 import type { Clock } from '../core/clock.ts';
-import { getOrAdd } from '../core/collections.ts';
 import { type Address, formatAddress } from '../protocol/text/addresses.ts';
 import { Link } from './connector.ts';
 import { Directory } from './directory.ts';
@@ -77,9 +76,9 @@ export class ClientPool {
   }
 
   #clientOf(peer: Peer | undefined, address: Address, purpose: string): NodeClient {
-    return getOrAdd(this.#clients, `${peer?.id} ${formatAddress(address)} ${purpose}`, () => {
+    return this.#clients.getOrInsertComputed(`${peer?.id} ${formatAddress(address)} ${purpose}`, () => {
       const isFirst = this.#main === this && purpose === '';
-      const { link, capacity } = getOrAdd(this.#places, formatAddress(address), () => ({
+      const { link, capacity } = this.#places.getOrInsertComputed(formatAddress(address), () => ({
         link: new Link(),
         capacity: new Capacity(),
       }));

@@ -39,7 +39,7 @@ export function namesIn(list: Reply | undefined): string[] {
   if (!Buffer.isBuffer(list)) return (list as Buffer[]).map((name) => name.latin1Slice());
   const text = list.latin1Slice();
   const names: string[] = [];
-  for (let at = 1; at < list.length; ) {
+  for (let at = 1; at < list.length;) {
     let length = 0;
     while (list[at] !== CR) length = length * 10 + (list[at++] as number) - ZERO;
     const end = at + 2 + length;

@@ -142,7 +142,7 @@ function snapshotError(address: Address, header: string): TribError {
 
 async function* untilSize(reader: SocketReader, sizeBytes: number): AsyncGenerator<Buffer, void> {
   try {
-    for (let left = sizeBytes; left > 0; ) {
+    for (let left = sizeBytes; left > 0;) {
       const piece = (await reader.next()).subarray(0, left);
       left -= piece.length;
       yield piece;

@@ -68,7 +68,7 @@ export class Waiting {
     askInfo?: () => Promise<InfoFields>,
   ): Promise<Answer> {
     const { clock, signal, onWait } = this.#options;
-    for (let name: string | undefined; ; ) {
+    for (let name: string | undefined; ;) {
       const answer = await ask();
       const refusal = refusalIn(answer);
       if (refusal === undefined) {

@@ -9,7 +9,7 @@ import { isSettled } from '../cluster/model/merge.ts';
 import { lineIn } from '../cluster/model/topology.ts';
 import { allEnded } from '../core/all-ended.ts';
 import { within } from '../core/clock.ts';
-import { getOrAdd, groupBy } from '../core/collections.ts';
+import { groupBy } from '../core/collections.ts';
 import { BUS_PORT_OFFSET } from '../core/ports.ts';
 import { fetchNodes } from '../survey/cluster-nodes.ts';
 import { askNetwork, memberIp } from '../survey/peer-address.ts';
@@ -34,7 +34,7 @@ export type Means = Pick<Context, 'pool' | 'clock'>;
 export async function introduce(pairs: readonly Pair[], context: Means): Promise<void> {
   const { pool, clock } = context;
   const listings = new Map<string, Promise<Listing>>();
-  const viewOf = (node: Peer) => getOrAdd(listings, node.id, () => listingOf(node, context, once));
+  const viewOf = (node: Peer) => listings.getOrInsertComputed(node.id, () => listingOf(node, context, once));
   const lineOn = async (node: Peer, id: string) => lineIn(await viewOf(node), id);
   // No peer uses the address that a node lists for itself behind NAT, or after it has moved.
   const isUsedByPeers = async (node: Peer, ip: string): Promise<boolean> => {

@@ -7,7 +7,6 @@ import { asFailure, ifFailed, NotNow } from '../client/command.ts';
 import type { Peer } from '../client/peer.ts';
 import { peerOfLine } from '../client/peer.ts';
 import type { ClientPool } from '../client/pool.ts';
-import { getOrAdd } from '../core/collections.ts';
 import type { Timer } from '../core/real-time.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
 import type { InfoFields } from '../protocol/text/info.ts';
@@ -91,7 +90,7 @@ export class Observer {
     const send = () => this.ask[question](node).finally(() => this.#requests.delete(key));
     const watch = this.#repeat(subscriber.pauseMs, async () => {
       if (subscriber.isDue?.() === false) return;
-      const answer = (await getOrAdd(this.#requests, key, send)) as Answers[Question];
+      const answer = (await this.#requests.getOrInsertComputed(key, send)) as Answers[Question];
       if (this.#watches.has(watch)) await subscriber.saw(answer);
     });
     return watch;

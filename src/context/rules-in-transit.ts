@@ -1,5 +1,4 @@
 /** Remembers compaction rules from the MIGRATE of their first series until the target has them again. Pure. */
-import { getOrAdd } from '../core/collections.ts';
 import { type CompactionRule, idOfRule } from '../protocol/modules/compaction.ts';
 
 /** A source and its destinations. */
@@ -19,11 +18,11 @@ export class RulesInTransit {
   /** The first reading counts: a source drops a rule once the destination has left. */
   add(rules: readonly CompactionRule[]): void {
     for (const rule of rules) {
-      const moving = getOrAdd(this.#moving, `${rule.db} ${rule.source}`, () => ({
+      const moving = this.#moving.getOrInsertComputed(`${rule.db} ${rule.source}`, () => ({
         rules: new Map(),
         arrived: new Set<string>(),
       }));
-      getOrAdd(moving.rules, rule.destination, () => rule);
+      moving.rules.getOrInsertComputed(rule.destination, () => rule);
       this.#moving.set(idOfRule(rule), moving);
       this.#created.delete(idOfRule(rule));
     }

@@ -37,7 +37,7 @@ function nearestVacancy<Item, Seat>(
     column.distance = costOf(item, column.seat) + column.price;
     column.from = undefined;
   }
-  for (const open = [...columns]; ; ) {
+  for (const open = [...columns]; ;) {
     const nearest = open.reduce((a, b) =>
       b.distance < a.distance || (b.distance === a.distance && a.holder !== undefined) ? b : a,
     );

@@ -1,15 +1,8 @@
-/** Groups and searches lists, and fills maps on demand. */
+/** Groups and searches lists. */
 
-/** In the order in which the keys first occur. Node.js 20 lacks Map.groupBy. */
+/** `Map.groupBy`, with a type that says that no group is empty. */
 export function groupBy<T, Key>(items: Iterable<T>, keyOf: (item: T) => Key): Map<Key, [T, ...T[]]> {
-  const groups = new Map<Key, [T, ...T[]]>();
-  for (const item of items) {
-    const key = keyOf(item);
-    const group = groups.get(key);
-    if (group === undefined) groups.set(key, [item]);
-    else group.push(item);
-  }
-  return groups;
+  return Map.groupBy(items, (item) => keyOf(item)) as Map<Key, [T, ...T[]]>;
 }
 
 /** The first item of the lowest cost. */
@@ -20,20 +13,6 @@ export function minBy<T>(items: Iterable<T>, costOf: (item: T) => number): T | u
     if (best === undefined || cost < best.cost) best = { item, cost };
   }
   return best?.item;
-}
-
-/** The value of a key; `make` makes it if the map has none. */
-export function getOrAdd<Key, Value>(
-  map: { get(key: Key): Value | undefined; set(key: Key, value: Value): unknown },
-  key: Key,
-  make: () => NoInfer<Value>,
-): Value {
-  let value = map.get(key);
-  if (value === undefined) {
-    value = make();
-    map.set(key, value);
-  }
-  return value;
 }
 
 export function inChunks<T>(items: readonly T[], size: number): T[][] {

@@ -11,7 +11,7 @@ export function replaceFile(path: string, data: Uint8Array, uniqueName: string):
   const temporary = `${path}.${uniqueName}`;
   const file = openSync(temporary, 'wx', 0o600);
   try {
-    for (let at = 0; at < data.length; ) at += writeSync(file, data, at);
+    for (let at = 0; at < data.length;) at += writeSync(file, data, at);
     fsyncSync(file);
     fchmodSync(file, 0o644 & ~process.umask());
     renameFile(temporary, path);

@@ -79,7 +79,7 @@ async function* withEmitted(
   channel: Channel<TribEvent>,
 ): AsyncGenerator<TribEvent, void> {
   try {
-    for (let isOver = false; ; ) {
+    for (let isOver = false; ;) {
       const next: IteratorResult<TribEvent, void> = isOver
         ? await events.next()
         : yield* channel.until(events.next());

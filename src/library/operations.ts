@@ -227,9 +227,7 @@ async function* reshardAsGiven(
 }
 
 type AnyReshard =
-  | WithSeeds<ReshardByCountOptions>
-  | WithSeeds<ReshardByRangeOptions>
-  | WithSeeds<ReshardOptions>;
+  WithSeeds<ReshardByCountOptions> | WithSeeds<ReshardByRangeOptions> | WithSeeds<ReshardOptions>;
 type Events = AsyncGenerator<TribEvent, void>;
 /**
  * Editors show the comments of options only for overloads. The form with a callback comes first, so that the

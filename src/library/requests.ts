@@ -22,8 +22,7 @@ interface PartialRebalance extends Partial<Omit<RebalanceRequest, 'weights' | 'o
 
 /** Defaults: by slots, without empty masters, and a threshold of 2 percent (10 by cpu or network). */
 export type GivenRebalance =
-  | PartialRebalance
-  | ((topology: Topology) => PartialRebalance | Promise<PartialRebalance>);
+  PartialRebalance | ((topology: Topology) => PartialRebalance | Promise<PartialRebalance>);
 export type GivenAddNode = Partial<AddNodeRequest> | ((topology: Topology) => Partial<AddNodeRequest>);
 
 interface ReshardToOptions extends SeededOptions {

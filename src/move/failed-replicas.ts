@@ -4,7 +4,6 @@
  */
 import { ReplyError } from '../client/command.ts';
 import type { NodeClient } from '../client/node-client.ts';
-import { getOrAdd } from '../core/collections.ts';
 import { type ListedClient, parseClients } from '../protocol/text/client-list.ts';
 import { parseInfo, replicaLinks } from '../protocol/text/info.ts';
 import { ownLineOf } from '../protocol/text/nodes.ts';
@@ -35,7 +34,7 @@ export async function dropFailedReplicas(master: NodeClient, seen: Map<string, n
   const secondsSilent = ({ id, commandCount, ageSeconds, idleSeconds }: ListedClient): number =>
     commandCount === undefined
       ? idleSeconds
-      : ageSeconds - getOrAdd(seen, `${id} ${commandCount}`, () => ageSeconds);
+      : ageSeconds - seen.getOrInsertComputed(`${id} ${commandCount}`, () => ageSeconds);
   // INFO shows it at once, but not which connection is whose.
   const links = replicaLinks(parseInfo(String(info)));
   const areAllSilent =

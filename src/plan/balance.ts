@@ -8,7 +8,7 @@
 
 import type { ClusterNode } from '../cluster/model/topology.ts';
 import { openBetween } from '../cluster/slots/open-slots.ts';
-import { getOrAdd, minBy, sumOf } from '../core/collections.ts';
+import { minBy, sumOf } from '../core/collections.ts';
 import { SLOT_COUNT } from '../protocol/slots/key-slot.ts';
 import { SlotSet } from '../protocol/slots/slot-set.ts';
 import { moveHotSlots } from './hot-slots.ts';
@@ -134,7 +134,7 @@ function holdersByLoad(weighted: readonly Weighted[], loads: SlotLoads, sparesLa
     sumOf(holders, (holder) => (kept.has(holder) ? 0 : holder.weight));
   const even = loadPerWeight();
   // Each master that keeps a slot lowers the shares of the others, so further slots can exceed them.
-  for (let before = -1; sparesLarge && kept.size > before; ) {
+  for (let before = -1; sparesLarge && kept.size > before;) {
     before = kept.size;
     const free = holders.filter((holder) => holder.weight > 0 && !kept.has(holder));
     const largestShare = loadPerWeight() * Math.max(...free.map(({ weight }) => weight));
@@ -314,7 +314,11 @@ class Transfers {
   move(source: Holder, target: Holder, slots: readonly number[]): void {
     if (slots.length === 0) return;
     const key = `${source.node.id} ${target.node.id}`;
-    const pair = getOrAdd(this.#pairs, key, () => ({ source: source.node, target: target.node, slots: [] }));
+    const pair = this.#pairs.getOrInsertComputed(key, () => ({
+      source: source.node,
+      target: target.node,
+      slots: [],
+    }));
     for (const slot of slots) {
       source.own.delete(slot);
       target.own.add(slot);

@@ -36,7 +36,7 @@ export function pickSlots(own: SlotSet, targetOwn: SlotSet, loads: SlotLoads, wa
     left = { load: left.load - load, most: left.most - load };
   };
   // A round ends early at a slot that is too heavy for the rest; the next round skips it.
-  for (let before = -1; left.load > tolerance && picked.length > before; ) {
+  for (let before = -1; left.load > tolerance && picked.length > before;) {
     before = picked.length;
     for (const { range, end } of joining(own, targetOwn, loads, left.most))
       takeFrom(range, end, loads, left, take);

@@ -14,7 +14,7 @@ export function inSafeOrder(steps: readonly Replicate[], topology: Topology): St
       (replica) => isLinked(replica) && steps.every(({ node }) => node.id !== replica.id),
     );
   const ordered: Step[] = [];
-  for (let left = steps; left.length > 0; ) {
+  for (let left = steps; left.length > 0;) {
     const pending = left;
     const awaits = (step: Replicate, other: Replicate): boolean =>
       other !== step &&

@@ -4,7 +4,6 @@ import { ifFailed } from '../client/command.ts';
 import type { ClientPool } from '../client/pool.ts';
 import { findIndexGaps, indexesOn, type ModuleHost, warningOfGap } from '../cluster/checks/search-indexes.ts';
 import { mastersOf, replicasOf } from '../cluster/model/topology.ts';
-import { getOrAdd } from '../core/collections.ts';
 import { stepsOf } from '../plan/steps/kinds.ts';
 import type { End } from '../plan/steps/step-kind.ts';
 import { addedModules } from '../protocol/modules/loaded.ts';
@@ -32,7 +31,9 @@ export async function askModuleFacts(
   const loaded = new Map(serversOf(known.flows).map((server) => [keyOfEnd(server), server.loadedModules]));
   const asked = new Map<string, Promise<ModuleHost>>();
   const askOne = (end: End): Promise<ModuleHost> =>
-    getOrAdd(asked, keyOfEnd(end), () => askModuleHost(connect(end), end.id, loaded.get(keyOfEnd(end))));
+    asked.getOrInsertComputed(keyOfEnd(end), () =>
+      askModuleHost(connect(end), end.id, loaded.get(keyOfEnd(end))),
+    );
   const ask: Ask = (ends) =>
     Promise.all(new Set(ends.flatMap((end) => (end && answers(end) ? askOne(end) : []))));
   // Check a new master too: it gets no keys in this plan, but will get them next.

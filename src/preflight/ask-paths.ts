@@ -31,7 +31,7 @@ import {
   viewsOf,
 } from '../cluster/model/topology.ts';
 import { describeRemedy } from '../cluster/remedies/remedy.ts';
-import { filterAsync, getOrAdd } from '../core/collections.ts';
+import { filterAsync } from '../core/collections.ts';
 import { withoutFullStop } from '../core/sentence.ts';
 import { operationTraits } from '../plan/operation-traits.ts';
 import type { Plan } from '../plan/plan.ts';
@@ -65,7 +65,7 @@ type Ask = (node: Peer) => Promise<AskedEnd | undefined>;
 export async function askBrokenPaths(scope: Scope, pool: ClientPool): Promise<BrokenPath[]> {
   const ends = new Map<string, ReturnType<Ask>>();
   const ask: Ask = (node) =>
-    getOrAdd(ends, node.id, () => askEnd(node, scope.topology, pool).catch(ifFailed(undefined)));
+    ends.getOrInsertComputed(node.id, () => askEnd(node, scope.topology, pool).catch(ifFailed(undefined)));
   const found = (
     await Promise.all([
       ofBus(scope, ask),

@@ -2,7 +2,6 @@
 import { asFailure, isTemporary } from '../client/command.ts';
 import type { NodeClient } from '../client/node-client.ts';
 import { nodeById, type Topology } from '../cluster/model/topology.ts';
-import { getOrAdd } from '../core/collections.ts';
 import { databasesOfStep, targetDbOfStep } from '../plan/steps/import-keys.ts';
 import type { CompactionRule } from '../protocol/modules/compaction.ts';
 import { moduleNamed, SERIES_TYPE } from '../protocol/modules/known.ts';
@@ -29,7 +28,9 @@ export class RuleFinder {
     const { source, target, step } = route;
     if (source === undefined || !isWritten(route) || !mayHaveRules(source)) return undefined;
     const imports = (nodeById(topology, source.id)?.importing.length ?? 0) > 0;
-    const found = await getOrAdd(this.#scans, source.name, () => scan(connect(source), source, imports));
+    const found = await this.#scans.getOrInsertComputed(source.name, () =>
+      scan(connect(source), source, imports),
+    );
     const slots = SlotSet.fromRanges(
       'slots' in step ? step.slots : (nodeById(topology, target.id)?.slots ?? []),
     );

@@ -5,7 +5,7 @@ import type { Peer } from '../client/peer.ts';
 import { nodeById, type Topology, viewsOf } from '../cluster/model/topology.ts';
 import { memoryOf } from '../cluster/settings/memory.ts';
 import type { Context } from '../context/context.ts';
-import { getOrAdd, groupBy } from '../core/collections.ts';
+import { groupBy } from '../core/collections.ts';
 import { TribError } from '../core/errors.ts';
 import { asWiped } from '../plan/after-wipe.ts';
 import { changesBetween } from '../plan/changes.ts';
@@ -283,7 +283,7 @@ function askRoutes(
 ): Promise<Route[]> {
   const servers = new Map<string, Promise<Server>>();
   const ask = (end: End): Promise<Server> =>
-    getOrAdd(servers, keyOfEnd(end), () => askServer(connect(end), end.id, planned));
+    servers.getOrInsertComputed(keyOfEnd(end), () => askServer(connect(end), end.id, planned));
   return Promise.all(
     planned
       .filter(({ target }) => answers(target))

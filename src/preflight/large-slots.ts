@@ -8,7 +8,6 @@ import { averageKeyBytes, memoryOf } from '../cluster/settings/memory.ts';
 import { type Context, stillWaiting } from '../context/context.ts';
 import { advice } from '../core/advice.ts';
 import { byteCount } from '../core/byte-count.ts';
-import { getOrAdd } from '../core/collections.ts';
 import { counted } from '../core/counted.ts';
 import { roughly } from '../core/duration.ts';
 import { escapeKey } from '../core/escape.ts';
@@ -64,7 +63,8 @@ export class LargeSlotFinder {
     for (const large of suspects.filter(({ blockMs }) => blockMs >= nodeTimeoutMs / 2)) {
       const search = () => this.#findLargeKey(source, large, limitBytes);
       const obstacle =
-        obstacleIn(facts, source) ?? (await getOrAdd(this.#obstacles, `${large.slot} ${limitBytes}`, search));
+        obstacleIn(facts, source) ??
+        (await this.#obstacles.getOrInsertComputed(`${large.slot} ${limitBytes}`, search));
       found.push({ ...large, source: source.name, obstacle });
     }
     return found;

@@ -2,7 +2,6 @@
 
 import type { Context } from '../context/context.ts';
 import { delay } from '../core/clock.ts';
-import { getOrAdd } from '../core/collections.ts';
 import type { Plan } from '../plan/plan.ts';
 import { defaultMaxLoadPercent } from '../plan/plan.ts';
 import { countMovedSlots } from '../plan/slots-of-plan.ts';
@@ -39,7 +38,7 @@ export class LoadWatch {
     for (const server of serversOf(routes.filter(isWritten))) {
       const seemsBusy = (infoNumber(server.info, 'instantaneous_ops_per_sec') ?? 0) >= fewestOpsPerSecond;
       if (server.id !== '' && seemsBusy)
-        void getOrAdd(this.#shares, server.id, () => this.#measure(server, plan));
+        void this.#shares.getOrInsertComputed(server.id, () => this.#measure(server, plan));
     }
   }
 

@@ -3,7 +3,7 @@
 import { ifFailed } from '../client/command.ts';
 import type { ClientPool } from '../client/pool.ts';
 import { nodeById, type Topology } from '../cluster/model/topology.ts';
-import { getOrAdd, groupBy } from '../core/collections.ts';
+import { groupBy } from '../core/collections.ts';
 import { operationTraits } from '../plan/operation-traits.ts';
 import type { Plan } from '../plan/plan.ts';
 import { slotsOfPlan } from '../plan/slots-of-plan.ts';
@@ -37,7 +37,7 @@ export class PathProbe {
       for (const flow of own) {
         const way = isFallback(flow.way) ? 'migrate' : flow.way;
         const test = () => probe({ ...flow, way }, plan, topology, this.#pool).catch(ifFailed(undefined));
-        const broken = await getOrAdd(this.#results, `${flow.source.id} ${flow.target.id}`, test);
+        const broken = await this.#results.getOrInsertComputed(`${flow.source.id} ${flow.target.id}`, test);
         if (broken === undefined) continue;
         return [isFallback(flow.way) ? { ...broken, isNeeded: false, onlyFor: 'fallback' as const } : broken];
       }
@@ -45,7 +45,7 @@ export class PathProbe {
     });
     const ofFailovers = stepsOf(plan.steps, 'failover').map(async (step) => {
       const test = () => probeFailover(step, plan, topology, this.#pool).catch(ifFailed(undefined));
-      return (await getOrAdd(this.#results, step.replica.id, test)) ?? [];
+      return (await this.#results.getOrInsertComputed(step.replica.id, test)) ?? [];
     });
     return (await Promise.all([...ofSources, ...ofFailovers])).flat();
   }

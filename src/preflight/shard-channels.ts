@@ -3,7 +3,6 @@
 import { ifFailed } from '../client/command.ts';
 import type { ClientPool } from '../client/pool.ts';
 import { type ClusterNode, nameOfNode, nodeById, type Topology } from '../cluster/model/topology.ts';
-import { getOrAdd } from '../core/collections.ts';
 import { shortList } from '../core/short-list.ts';
 import type { Plan, Step } from '../plan/plan.ts';
 import { stepsOf } from '../plan/steps/kinds.ts';
@@ -32,7 +31,7 @@ export class SubscriptionFinder {
       const given = [...SlotSet.fromRanges(master.slots)].filter((slot) => moving.has(slot)).length;
       if (given === 0) return [];
       if (given === master.slotCount) return [ended];
-      const slots = await getOrAdd(this.#slots, node.id, () => askSubscribedSlots(node, pool));
+      const slots = await this.#slots.getOrInsertComputed(node.id, () => askSubscribedSlots(node, pool));
       if (slots === undefined) return [{ ...ended, isCertain: false }];
       return slots.some((slot) => moving.has(slot)) ? [ended] : [];
     };

@@ -6,7 +6,6 @@
 
 import { type Command, ifFailed, isAbsent } from '../client/command.ts';
 import type { NodeClient } from '../client/node-client.ts';
-import { getOrAdd } from '../core/collections.ts';
 import { escapeKey } from '../core/escape.ts';
 import { keySlot } from '../protocol/slots/key-slot.ts';
 import { SlotSet } from '../protocol/slots/slot-set.ts';
@@ -44,7 +43,9 @@ export class StreamFinder {
     const ofFlows = flows.map(async ({ step, way, source, target, keys }): Promise<FragileStreams[]> => {
       if (step.kind !== 'move-slots' || way !== 'atomic' || keys === 0) return [];
       if (source === undefined || isBundledNode(source.info)) return [];
-      const all = await getOrAdd(this.#found, source.id, () => search(connect(source), source.info));
+      const all = await this.#found.getOrInsertComputed(source.id, () =>
+        search(connect(source), source.info),
+      );
       const slots = SlotSet.fromRanges(step.slots);
       const moving = all?.filter(({ key }) => slots.has(keySlot(key.latin1Slice())));
       const kinds: FragileStreams['kind'][] = ['trimmed'];

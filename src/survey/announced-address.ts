@@ -6,7 +6,6 @@ import { ClientPool } from '../client/pool.ts';
 import { OtherServer } from '../client/proof.ts';
 import type { PathFault } from '../cluster/addresses/paths.ts';
 import { announcedBy, lineIn, type NodeView, nameOfNode } from '../cluster/model/topology.ts';
-import { getOrAdd } from '../core/collections.ts';
 import { TribError } from '../core/errors.ts';
 import type { Address } from '../protocol/text/addresses.ts';
 import { isRoutable } from '../protocol/text/ips.ts';
@@ -23,7 +22,7 @@ export async function announcedFaults(
   members: readonly NodeView[],
 ): Promise<Map<string, PathFault>> {
   const asked = new Map<string, Promise<Pings>>();
-  const pingsOf = (view: NodeView) => getOrAdd(asked, view.id, () => askPings(pool.at(view)));
+  const pingsOf = (view: NodeView) => asked.getOrInsertComputed(view.id, () => askPings(pool.at(view)));
   const faults = new Map<string, PathFault>();
   const test = async (view: NodeView): Promise<void> => {
     const fault = (await portFault(pool, view)) ?? (await ipFault(pool, view, members, pingsOf));

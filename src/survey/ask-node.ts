@@ -19,7 +19,6 @@ import { isWaitedFor } from '../client/waiting.ts';
 import { syncingReplicas } from '../cluster/checks/refused-writes.ts';
 import { isFailing } from '../cluster/model/merge.ts';
 import type { NodeView, Replication, Statistics } from '../cluster/model/topology.ts';
-import { getOrAdd } from '../core/collections.ts';
 import { TribError } from '../core/errors.ts';
 import { type Address, formatAddress, isLoopback } from '../protocol/text/addresses.ts';
 import { cutOf, replicationIdOf, runIdOf } from '../protocol/text/history.ts';
@@ -215,7 +214,7 @@ async function askView(client: NodeClient, options: AskOptions): Promise<NodeVie
     loadedPercent: loadedPercentIn(info),
     ...(options.memory && { memory: memoryIn(info) }),
     uptimeSeconds: infoNumber(info, 'uptime_in_seconds'),
-    ...(getOrAdd(listsFailing, kind, () => lines.some(isFailing)) && {
+    ...(listsFailing.getOrInsertComputed(kind, () => lines.some(isFailing)) && {
       failedSeconds: failedSecondsIn(nodes, info),
     }),
     masterLinkUp: linkStatus === undefined ? undefined : linkStatus === 'up',

@@ -3,7 +3,6 @@
 import { ifFailed } from '../client/command.ts';
 import type { ClientPool } from '../client/pool.ts';
 import type { ClusterNode, Topology } from '../cluster/model/topology.ts';
-import { getOrAdd } from '../core/collections.ts';
 import { hasTrait } from '../protocol/text/releases.ts';
 import { versionFrom } from '../protocol/text/server-replies.ts';
 
@@ -14,11 +13,11 @@ const answers = new WeakMap<ClientPool['directory'], Map<string, Promise<string>
 
 /** Asks the others only if the seed has such a name. Throws no TribError. */
 export async function withHumanNames(pool: ClientPool, topology: Topology): Promise<Topology> {
-  const known = getOrAdd(answers, pool.directory, () => new Map<string, Promise<string>>());
+  const known = answers.getOrInsertComputed(pool.directory, () => new Map<string, Promise<string>>());
   const ask = async (node: ClusterNode): Promise<string> => {
     if (node.view === undefined || !hasTrait(versionFrom(node.view), 'has-human-names'))
       return known.get(node.id) ?? '';
-    return getOrAdd(known, node.id, async () => {
+    return known.getOrInsertComputed(node.id, async () => {
       const reply = await pool.at(node).call(question, { timeoutMs: 1000, waitMs: 0 }).catch(ifFailed([]));
       return Array.isArray(reply) ? String(reply[1] ?? '') : '';
     });

@@ -5,7 +5,6 @@ import { networkInterfaces } from 'node:os';
 import type { Command } from '../client/command.ts';
 import type { NodeClient } from '../client/node-client.ts';
 import { configuredIpOf, type Network, networkOf, networkSettings } from '../cluster/addresses/endpoints.ts';
-import { getOrAdd } from '../core/collections.ts';
 import { TribError } from '../core/errors.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
 import { isRoutable } from '../protocol/text/ips.ts';
@@ -16,7 +15,7 @@ const networks = new WeakMap<NodeClient, Promise<Network | undefined>>();
 
 /** Asks once per operation. Undefined if CONFIG is denied. Throws a TribError. */
 export function askNetwork(client: NodeClient): Promise<Network | undefined> {
-  return getOrAdd(networks, client, async () => {
+  return networks.getOrInsertComputed(client, async () => {
     try {
       return networkOf(await askSettings(client, networkSettings), client.certificate?.serverOnlyAt);
     } catch (error) {

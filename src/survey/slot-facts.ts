@@ -5,7 +5,7 @@
 import type { ClientPool } from '../client/pool.ts';
 import type { ClusterNode, Topology } from '../cluster/model/topology.ts';
 import { answeringMasters, type SlotFacts, slotsInDoubt } from '../cluster/slots/slot-facts.ts';
-import { getOrAdd, inChunks, sumOf } from '../core/collections.ts';
+import { inChunks, sumOf } from '../core/collections.ts';
 import { SlotSet } from '../protocol/slots/slot-set.ts';
 import { hasTrait } from '../protocol/text/releases.ts';
 import { versionFrom } from '../protocol/text/server-replies.ts';
@@ -26,7 +26,7 @@ export async function askSlotFacts(
   await Promise.all(
     answeringMasters(topology).map(async (node) => {
       for (const [slot, count] of await countOn(pool, node, doubtful, search))
-        getOrAdd(keys, slot, () => new Map()).set(node.id, count);
+        keys.getOrInsertComputed(slot, () => new Map()).set(node.id, count);
     }),
   );
   return { keys };

@@ -18,8 +18,7 @@ const slotsInRequest = 1024;
 
 /** Why a node has no load counters. */
 export type NoCounters =
-  | { readonly why: 'unsupported' }
-  | { readonly why: 'disabled'; readonly countsMemory: boolean };
+  { readonly why: 'unsupported' } | { readonly why: 'disabled'; readonly countsMemory: boolean };
 
 /** Load of every slot, by number; NaN where the master has that counter turned off. */
 export interface SlotLoad {

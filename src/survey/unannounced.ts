@@ -2,7 +2,7 @@
 
 import { ifFailed } from '../client/command.ts';
 import type { ClientPool } from '../client/pool.ts';
-import { filterAsync, getOrAdd } from '../core/collections.ts';
+import { filterAsync } from '../core/collections.ts';
 import { type Address, formatAddress, sameAddress } from '../protocol/text/addresses.ts';
 import { infoReplicas } from '../protocol/text/info.ts';
 import type { ListedServer, MasterView, SentinelNode } from '../sentinel/group.ts';
@@ -28,7 +28,7 @@ export function withUnannounced(
   const found = new Map<string, Promise<ListedServer[]>>();
   const complete = async (master: MasterView): Promise<MasterView> => {
     if (!master.hidesReplicas) return master;
-    const hidden = await getOrAdd(found, formatAddress(master.address), () => find(master));
+    const hidden = await found.getOrInsertComputed(formatAddress(master.address), () => find(master));
     return { ...master, replicas: [...master.replicas, ...hidden] };
   };
   return Promise.all(

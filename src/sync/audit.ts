@@ -41,7 +41,7 @@ export async function audit(syncer: Syncer, context: StepContext): Promise<void>
 /** Lists the keys that `other` lacks, and lets the sync go on meanwhile. */
 async function* onlyOn(data: DataSet, other: DataSet, syncer: Syncer, { clock }: StepContext) {
   const lister = new KeyLister(data, syncer.ends.scope);
-  for (let roundMs = clock.monotonicMs(); ; ) {
+  for (let roundMs = clock.monotonicMs(); ;) {
     const names = await syncer.retry(() => lister.next());
     if (names === undefined) return;
     const missing = await syncer.retry(() => absentFrom(other, names));

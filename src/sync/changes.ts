@@ -2,7 +2,7 @@
  * Collects what has changed on the source and is still to be copied: keys, whole slots, and functions. Names that do not
  * fit into memory are spilled to a file, and each round takes a portion of them.
  */
-import { getOrAdd, sumOf } from '../core/collections.ts';
+import { sumOf } from '../core/collections.ts';
 import { expectSystemError } from '../core/expected-errors.ts';
 import { reasonOf } from '../core/file-errors.ts';
 import { keySlot } from '../protocol/slots/key-slot.ts';
@@ -125,7 +125,7 @@ export class Changes {
   }
 
   #hold(db: number, key: string): void {
-    getOrAdd(this.#keys, db, () => new Set<string>()).add(key);
+    this.#keys.getOrInsertComputed(db, () => new Set<string>()).add(key);
     this.#bytes += bytesPerName + key.length;
   }
 

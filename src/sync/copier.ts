@@ -180,7 +180,7 @@ export class Copier {
 
   async *#paced(names: readonly KeyName[]): AsyncGenerator<KeyName[], void> {
     const { pace, signal } = this.#context;
-    for (let at = 0; at < names.length; ) {
+    for (let at = 0; at < names.length;) {
       const isLimited = pace !== undefined && pace.limits.keysPerSecond !== null;
       const some = names.slice(at, at + Math.min(keysAtOnce, pace?.portionKeys ?? keysAtOnce));
       at += some.length;

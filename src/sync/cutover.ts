@@ -115,7 +115,7 @@ function refuseIncomplete({ obstacles, leftOut }: Syncer): void {
 /** Catches up for as long as that shortens the lag. It takes many rounds if trib is only a little faster than the source. */
 async function minimizeLag(syncer: Syncer, { clock }: StepContext): Promise<void> {
   let leastMs = Number.POSITIVE_INFINITY;
-  for (let futile = 0; futile < maxFutileRounds && leastMs >= shortRoundMs; ) {
+  for (let futile = 0; futile < maxFutileRounds && leastMs >= shortRoundMs;) {
     await syncer.catchUp();
     const lagMs = clock.monotonicMs() - syncer.syncedMs;
     if (lagMs < leastMs) leastMs = lagMs;

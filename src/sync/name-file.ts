@@ -51,7 +51,7 @@ export class NameFile {
     this.sinceMs = Math.min(this.sinceMs, sinceMs);
     for (const [bucket, some] of groupBy(keys, (key) => (hashOfText(key, 0) >>> 0) % bucketCount)) {
       const text = Buffer.from(JSON.stringify(some), 'latin1');
-      for (let done = 0; done < text.length; )
+      for (let done = 0; done < text.length;)
         done += writeSync(this.#fd, text, done, text.length - done, this.#bytes + done);
       this.#buckets[bucket]?.push({ db, at: this.#bytes, bytes: text.length });
       this.#bytes += text.length;

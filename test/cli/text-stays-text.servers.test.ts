@@ -1,5 +1,5 @@
 /** Puts quotes, spaces, substitutions and escapes into the text that trib repeats, and has real shells read its advice. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { commandWithAccess, messageWithAccess, withAccess } from '../../src/cli/access/advised-access.ts';
 import { paintFor, plainPaint, printable, signsFor } from '../../src/cli/views/style.ts';
@@ -44,8 +44,8 @@ async function readBy(shell: string, lines: readonly string[]): Promise<string[]
     .map((line) => line.split('\0').slice(0, -1));
 }
 
-describe(`odd text (seed ${seed})`, () => {
-  const samples = fc.sample(fc.record({ path: odd, host: odd, user: odd, zone: odd, key: odd }), {
+describe(`odd text (seed ${seed})`, async () => {
+  const samples = await fc.sample(fc.record({ path: odd, host: odd, user: odd, zone: odd, key: odd }), {
     seed,
     numRuns: 300,
   });

@@ -17,14 +17,14 @@ function decode(bytes: Buffer): Buffer[][] {
 }
 
 describe('commands', () => {
-  it('are encoded as bytes: strings in UTF-8, Buffers unchanged, numbers in decimal', () => {
+  it('are encoded as bytes: strings in UTF-8, Buffers unchanged, numbers in decimal', async () => {
     const arg = fc.oneof(
       fc.string({ unit: 'grapheme' }),
       fc.uint8Array().map((bytes) => Buffer.from(bytes)),
       fc.integer(),
     );
     const command = fc.array(arg, { minLength: 1, maxLength: 12 });
-    forAll([fc.array(command, { maxLength: 5 })], (commands) => {
+    await forAll([fc.array(command, { maxLength: 5 })], (commands) => {
       const expected = commands.map((words) =>
         words.map((word) => (Buffer.isBuffer(word) ? word : Buffer.from(String(word)))),
       );

@@ -5,12 +5,12 @@ import { keySlot } from '../../src/protocol/slots/key-slot.ts';
 import { SlotSet } from '../../src/protocol/slots/slot-set.ts';
 import { fc, forAll } from '../helpers/data/for-all.ts';
 
-it('A reply to SCAN is packed only if it is complete, and keeps every byte of its names', () => {
+it('A reply to SCAN is packed only if it is complete, and keeps every byte of its names', async () => {
   const name = fc.oneof(
     fc.uint8Array({ maxLength: 30, size: 'max' }),
     fc.constant(Buffer.from('\r\n$1\r\n')),
   );
-  forAll([fc.array(name.map((bytes) => Buffer.from(bytes))), fc.nat()], (names, cut) => {
+  await forAll([fc.array(name.map((bytes) => Buffer.from(bytes))), fc.nat()], (names, cut) => {
     const bytes = Buffer.concat([Buffer.from('*2\r\n$2\r\n17\r\n'), encodeCommands([names])]);
     const { reply, end } = readPackedScan(Buffer.concat([bytes, Buffer.from('$1\r\nx\r\n')])) ?? {};
     const [cursor, list] = reply as Buffer[];

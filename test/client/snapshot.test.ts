@@ -4,7 +4,7 @@ import { NodeClient } from '../../src/client/node-client.ts';
 import { defaultClientOptions } from '../../src/client/options.ts';
 import { readSnapshot } from '../../src/client/snapshot.ts';
 import { systemClock } from '../../src/core/clock.ts';
-import { fc, forAllAsync } from '../helpers/data/for-all.ts';
+import { fc, forAll } from '../helpers/data/for-all.ts';
 import { type ScriptedServer, scriptedServer } from '../helpers/fakes/scripted-server.ts';
 import { simulated } from '../sim/world/vitest.ts';
 
@@ -64,7 +64,7 @@ describe('readSnapshot', () => {
   });
 
   it.each(['sized', 'marked'] as const)('receives a complete snapshot in any chunks: %s', async (form) => {
-    await forAllAsync(
+    await forAll(
       [fc.string({ unit: 'binary-ascii', maxLength: 300 }), fc.array(fc.nat(), { maxLength: 12 })],
       { seed, numRuns: 40 },
       async (body, cuts) => {

@@ -3,8 +3,8 @@ import { ByteReader, BytesError, ByteWriter } from '../../src/core/bytes.ts';
 import { fc, forAll } from '../helpers/data/for-all.ts';
 
 describe('ByteReader and ByteWriter', () => {
-  it('read back what was written', () => {
-    forAll(
+  it('read back what was written', async () => {
+    await forAll(
       [
         fc.integer({ min: 0, max: 255 }),
         fc.integer({ min: 0, max: 65535 }),

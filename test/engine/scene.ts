@@ -67,12 +67,7 @@ export async function succeed(operation: AsyncIterable<trib.TribEvent>): Promise
 
 export const movingCommands = ['reshard', 'rebalance', 'drain', 'del-node', 'apply', 'topology'] as const;
 export type CommandName =
-  | (typeof movingCommands)[number]
-  | 'fix'
-  | 'import'
-  | 'restore'
-  | 'replace-node'
-  | 'failover';
+  (typeof movingCommands)[number] | 'fix' | 'import' | 'restore' | 'replace-node' | 'failover';
 
 /** The values of --engine with which a command works on these servers. */
 export function waysOf(engine: TestEngine, command: CommandName): trib.MoveOptions['engine'][] {

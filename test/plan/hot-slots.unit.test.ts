@@ -67,19 +67,24 @@ describe('A rebalance by load', () => {
     expect(slotsOf(drained)).toHaveLength(5461);
   });
 
-  it('never raises the highest load', () => {
+  it('never raises the highest load', async () => {
     const hot = fc.array(
       fc.tuple(fc.integer({ min: 0, max: SLOT_COUNT - 1 }), fc.integer({ min: 1, max: 5000 })),
       { minLength: 1, maxLength: 60 },
     );
-    forAll([hot, fc.constantFrom(0, 0.01, 1)], { seed: 20_261_218, numRuns: 60 }, (entries, background) => {
-      const made = plan(threeMasters, loadsOf(Object.fromEntries(entries), background));
-      const highest = (of: 'before' | 'after'): number => Math.max(...made.shares.map((share) => share[of]));
-      expect(highest('after')).toBeLessThanOrEqual(highest('before') + 1e-6);
-      const slots = slotsOf(made);
-      expect(new Set(slots).size).toBe(slots.length);
-      const sources = new Set(movesOf(made).map(({ source }) => source.id));
-      expect(movesOf(made).some(({ target }) => sources.has(target.id))).toBe(false);
-    });
+    await forAll(
+      [hot, fc.constantFrom(0, 0.01, 1)],
+      { seed: 20_261_218, numRuns: 60 },
+      (entries, background) => {
+        const made = plan(threeMasters, loadsOf(Object.fromEntries(entries), background));
+        const highest = (of: 'before' | 'after'): number =>
+          Math.max(...made.shares.map((share) => share[of]));
+        expect(highest('after')).toBeLessThanOrEqual(highest('before') + 1e-6);
+        const slots = slotsOf(made);
+        expect(new Set(slots).size).toBe(slots.length);
+        const sources = new Set(movesOf(made).map(({ source }) => source.id));
+        expect(movesOf(made).some(({ target }) => sources.has(target.id))).toBe(false);
+      },
+    );
   });
 });

@@ -64,7 +64,7 @@ const tighten = (policy: string) => (scene: Scene) =>
 
 async function fillCache({ target }: Scene): Promise<void> {
   await limit(target, 6_000_000, 'allkeys-lru');
-  for (let index = 0; (await infoOf(target, 'evicted_keys')) === 0; )
+  for (let index = 0; (await infoOf(target, 'evicted_keys')) === 0;)
     await target.send(Array.from({ length: 40 }, () => ['SET', `{a}${index++}`, 'c'.repeat(5000)]));
   // Otherwise each new connection would evict a key.
   await limit(target, 450_000, 'allkeys-lru');

@@ -16,7 +16,7 @@ export default defineConfig((env) => {
       include: files.map((file) => `test/${file}`),
       provide: { tier: 'unit' },
       // The cache on disk would gain the modules of each sandbox, and never use them again.
-      experimental: { fsModuleCache: false },
+      fsModuleCache: false,
     },
   };
 });

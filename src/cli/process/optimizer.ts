@@ -22,12 +22,12 @@ export class Optimizer {
     if (event.type === 'planned') this.#movesSlots = countMovedSlots(event.plan) > 0;
     const givesWay = event.type === 'giving-way' && event.nodes.length > 0;
     if (!givesWay || !this.#movesSlots || this.#countCores() > compilerThreads) return;
-    // An import would delay the start of every command. Node.js 21 to 22.2 lacks this function.
-    this.#setFlags = process.getBuiltinModule?.('node:v8').setFlagsFromString;
+    // An import would delay the start of every command.
+    this.#setFlags = process.getBuiltinModule('node:v8').setFlagsFromString;
     this.#setFlags?.('--no-opt');
   }
 
-  /** V8 would reject the code that bin/load-program.js saves under other flags. */
+  /** V8 would reject the code that its compile cache saves under other flags. */
   restore(): void {
     this.#setFlags?.('--opt');
   }

@@ -4,7 +4,6 @@
  */
 
 import type { TextDecoder } from 'node:util';
-import { getOrAdd } from '../../core/collections.ts';
 import { decoderFor } from '../files/text.ts';
 import { writeError } from '../process/standard-streams.ts';
 
@@ -14,7 +13,7 @@ const linesByInput = new WeakMap<NodeJS.ReadableStream, AsyncGenerator<string, u
 export async function nextInputLine(): Promise<string | undefined> {
   const { stdin } = process;
   if (stdin.isTTY) return typedLine(stdin);
-  return (await getOrAdd(linesByInput, stdin, () => linesOf(stdin)).next()).value;
+  return (await linesByInput.getOrInsertComputed(stdin, () => linesOf(stdin)).next()).value;
 }
 
 /** A terminal delivers one line at a time. Release it afterwards: the keys that pace a move are read from it too. */

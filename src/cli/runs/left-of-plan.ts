@@ -4,7 +4,6 @@
 
 import { countSlots, slotOwners, type Topology } from '../../cluster/model/topology.ts';
 import { slotsInDoubt } from '../../cluster/slots/slot-facts.ts';
-import { getOrAdd } from '../../core/collections.ts';
 import { slotsAtTarget } from '../../plan/earlier/half-done.ts';
 import type { Plan, Step } from '../../plan/plan.ts';
 import { countMovedSlots, slotsOfPlan, withoutSlots } from '../../plan/slots-of-plan.ts';
@@ -55,7 +54,7 @@ export function unmovedSlots(plan: Plan, topology: Topology): string[] {
   for (let first = 0, end = 0; first < owners.length; first = end) {
     const owner = owners[first];
     while (end < owners.length && owners[end] === owner) end++;
-    if (owner !== undefined) getOrAdd(slotsOf, owner.id, () => []).push({ first, last: end - 1 });
+    if (owner !== undefined) slotsOf.getOrInsertComputed(owner.id, () => []).push({ first, last: end - 1 });
   }
   return [...slotsOf.values()].map((ranges) => formatRanges(ranges, ',')).sort();
 }

@@ -1,7 +1,6 @@
 /** Writes the log of --verbose: a line for each command that changes a server, and sums of those for slots and keys. */
 import type { RequestListener } from '../../client/connection.ts';
 import type { Clock, Timer } from '../../core/clock.ts';
-import { getOrAdd } from '../../core/collections.ts';
 import { counted } from '../../core/counted.ts';
 import { formatRanges, SlotSet } from '../../protocol/slots/slot-set.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
@@ -56,7 +55,7 @@ export class CommandLog {
   }
 
   #add(text: string, { slots, keys }: Change, startMs: number): void {
-    const sum = getOrAdd(this.#sums, text, () => ({
+    const sum = this.#sums.getOrInsertComputed(text, () => ({
       text,
       startMs,
       endMs: startMs,

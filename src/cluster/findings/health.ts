@@ -5,7 +5,7 @@
  * passes by itself.
  */
 
-import { getOrAdd, groupBy } from '../../core/collections.ts';
+import { groupBy } from '../../core/collections.ts';
 import { counted } from '../../core/counted.ts';
 import type { HintPart } from '../../core/hint.ts';
 import type { Severity } from '../../core/severity.ts';
@@ -187,7 +187,7 @@ function multipleOwners(topology: Topology): Finding[] {
   if (claimed.every(({ first }, index) => first > (claimed[index - 1]?.last ?? -1))) return [];
   const claims = new Map<number, ClusterNode[]>();
   for (const node of mastersOf(topology))
-    for (const slot of SlotSet.fromRanges(node.slots)) getOrAdd(claims, slot, () => []).push(node);
+    for (const slot of SlotSet.fromRanges(node.slots)) claims.getOrInsertComputed(slot, () => []).push(node);
   const contested = [...claims].filter(([, nodes]) => nodes.length > 1);
   const byRivals = groupBy(contested, ([, nodes]) => nodes.map(({ id }) => id).join());
   return [...byRivals.values()].map((its) => {

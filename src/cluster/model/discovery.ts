@@ -106,7 +106,7 @@ export class Discovery {
     this.#silences.push(...answers.filter((answer) => 'reason' in answer));
     let left = [...this.#outsiders.values(), ...answers.filter((answer) => 'id' in answer)];
     // A new member may know nodes that the others do not.
-    for (let count = -1; left.length > 0 && count < this.#members.size; ) {
+    for (let count = -1; left.length > 0 && count < this.#members.size;) {
       count = this.#members.size;
       const known = distinctViews(this.#views);
       for (const view of left) {

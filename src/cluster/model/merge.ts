@@ -1,5 +1,4 @@
 /** Merges the views of all nodes into one topology. Pure: the survey collects the views. */
-import { getOrAdd } from '../../core/collections.ts';
 import { formatRanges } from '../../protocol/slots/slot-set.ts';
 import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
 import type { NodeLine } from '../../protocol/text/nodes.ts';
@@ -146,7 +145,8 @@ function suspicions(views: readonly NodeView[]): Map<string, string[]> {
   if (!distinctViews(views).some(({ lines }) => lines.some(isFailing))) return suspectedBy;
   for (const view of views) {
     for (const line of view.lines) {
-      if (line.id !== view.id && isFailing(line)) getOrAdd(suspectedBy, line.id, () => []).push(view.id);
+      if (line.id !== view.id && isFailing(line))
+        suspectedBy.getOrInsertComputed(line.id, () => []).push(view.id);
     }
   }
   return suspectedBy;

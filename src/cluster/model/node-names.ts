@@ -1,6 +1,6 @@
 /** Gives nodes the short names that terminals show and operators type. trib never connects by them. Pure. */
 
-import { getOrAdd, groupBy } from '../../core/collections.ts';
+import { groupBy } from '../../core/collections.ts';
 import { type ClusterNode, nameOfNode } from './topology.ts';
 
 export type NamedNode = Pick<ClusterNode, 'id' | 'address' | 'hostname' | 'humanName'>;
@@ -12,7 +12,7 @@ const known = new WeakMap<object, ReadonlyMap<string, string>>();
 
 /** By ID, for the nodes that announce a name. A pod that has returned with a new ID has the name of its predecessor. */
 export function shortNames(nodes: readonly NamedNode[]): ReadonlyMap<string, string> {
-  return getOrAdd(known, nodes, () => {
+  return known.getOrInsertComputed(nodes, () => {
     const byHostname = groupBy(nodes.filter(hasHostname), ({ hostname }) => hostname);
     const shorten = shortenerOf([...byHostname.keys()]);
     const nameOf = ({ hostname, humanName, address: { port } }: NamedNode): string | undefined => {

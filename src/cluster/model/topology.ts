@@ -3,7 +3,7 @@
  * epoch; the reports of other nodes are kept, so that disagreements can be found.
  */
 
-import { getOrAdd, groupBy } from '../../core/collections.ts';
+import { groupBy } from '../../core/collections.ts';
 import { shortId } from '../../core/short-id.ts';
 import type { Modules } from '../../protocol/modules/loaded.ts';
 import { SLOT_COUNT } from '../../protocol/slots/key-slot.ts';
@@ -219,14 +219,17 @@ export function answeringNodes(topology: Topology): ClusterNode[] {
 const replicasByMaster = new WeakMap<Topology['nodes'], Map<string | undefined, ClusterNode[]>>();
 
 export function replicasOf({ nodes }: Topology, masterId: string): ClusterNode[] {
-  const index = getOrAdd(replicasByMaster, nodes, () => groupBy(nodes, (node) => node.masterId));
+  const index = replicasByMaster.getOrInsertComputed(nodes, () => groupBy(nodes, (node) => node.masterId));
   return [...(index.get(masterId) ?? [])];
 }
 
 const nodesById = new WeakMap<Topology['nodes'], ReadonlyMap<string, ClusterNode>>();
 
 export function nodeById({ nodes }: Topology, id: string): ClusterNode | undefined {
-  const index = getOrAdd(nodesById, nodes, () => new Map(nodes.toReversed().map((node) => [node.id, node])));
+  const index = nodesById.getOrInsertComputed(
+    nodes,
+    () => new Map(nodes.toReversed().map((node) => [node.id, node])),
+  );
   return index.get(id);
 }
 
@@ -234,7 +237,10 @@ export function nodeById({ nodes }: Topology, id: string): ClusterNode | undefin
 const indexes = new WeakMap<object, ReadonlyMap<string, number>>();
 
 export function lineIn(view: Pick<NodeView, 'lines' | 'kind'>, id: string): NodeLine | undefined {
-  const index = getOrAdd(indexes, view.kind ?? view, () => new Map(view.lines.map(({ id }, at) => [id, at])));
+  const index = indexes.getOrInsertComputed(
+    view.kind ?? view,
+    () => new Map(view.lines.map(({ id }, at) => [id, at])),
+  );
   const at = index.get(id);
   return at === undefined ? undefined : view.lines[at];
 }

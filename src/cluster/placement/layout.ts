@@ -213,7 +213,7 @@ function level(
 /** Swaps the masters of two replicas as long as that lowers their total cost. */
 function exchange(open: readonly Place[], cost: Cost): void {
   const costOf = (place: Place): number => (place.master === undefined ? 0 : cost(place.node, place.master));
-  for (let improved = true; improved; ) {
+  for (let improved = true; improved;) {
     improved = false;
     for (const one of open) {
       for (const other of open) {

@@ -7,7 +7,7 @@
  * shard is added along the cheapest path, which may move shards that were placed before.
  */
 
-import { getOrAdd, groupBy, sumOf } from '../../core/collections.ts';
+import { groupBy, sumOf } from '../../core/collections.ts';
 import { isUp } from '../model/node-state.ts';
 import { whyBehind } from '../model/readiness.ts';
 import { type ClusterNode, inOrder, replicasOf, slotHolders, type Topology } from '../model/topology.ts';
@@ -132,8 +132,8 @@ function hostsOf(choices: readonly Choice[]): HostOf {
   return (node) => {
     // Otherwise each host is a zone of its own, which keeps the search for a path local.
     const [zoneName, hostName] = [placeOf(node, hasZones ? 'zone' : 'host'), placeOf(node, 'host')];
-    const zone = getOrAdd(zones, zoneName, () => ({ hosts: new Map() }));
-    return getOrAdd(zone.hosts, hostName, () => ({ zone, masters: new Map() }));
+    const zone = zones.getOrInsertComputed(zoneName, () => ({ hosts: new Map() }));
+    return zone.hosts.getOrInsertComputed(hostName, () => ({ zone, masters: new Map() }));
   };
 }
 

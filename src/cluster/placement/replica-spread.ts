@@ -10,7 +10,7 @@
  * elected counts, but stays.
  */
 import { cheapestAssignment } from '../../core/assignment.ts';
-import { getOrAdd, groupBy, minBy } from '../../core/collections.ts';
+import { groupBy, minBy } from '../../core/collections.ts';
 import { isGone, isUp } from '../model/node-state.ts';
 import { type ClusterNode, inOrder, replicasOf, type Topology } from '../model/topology.ts';
 import { isElectable, kindsOfPlaces, placeOf } from './master-spread.ts';
@@ -34,7 +34,7 @@ const knownMoves = new WeakMap<Topology, readonly ReplicaMove[]>();
 
 /** The replicas that need another master, each with that master. Empty if no change improves the distribution. */
 export function spreadingMoves(topology: Topology): readonly ReplicaMove[] {
-  return getOrAdd(knownMoves, topology, () => chooseMoves(topology));
+  return knownMoves.getOrInsertComputed(topology, () => chooseMoves(topology));
 }
 
 export function isLinked({ view }: ClusterNode): boolean {

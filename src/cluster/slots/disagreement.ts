@@ -1,5 +1,5 @@
 /** Finds slots about whose owner the nodes disagree, and groups them into ranges on which the same nodes agree. */
-import { getOrAdd, groupBy } from '../../core/collections.ts';
+import { groupBy } from '../../core/collections.ts';
 import { SLOT_COUNT } from '../../protocol/slots/key-slot.ts';
 import { listRanges, rangesOf } from '../../protocol/slots/slot-set.ts';
 import { type Finding, finding, listNodes } from '../findings/finding.ts';
@@ -23,7 +23,7 @@ export function findDisagreements(topology: Topology): Finding[] {
   for (let slot = 0; slot < SLOT_COUNT; slot++) {
     const opinions = owners.map((seen) => seen[slot]);
     if (opinions.every((opinion) => opinion === opinions[0])) continue;
-    getOrAdd(groups, opinions.join(), () => ({ opinions, slots: [] })).slots.push(slot);
+    groups.getOrInsertComputed(opinions.join(), () => ({ opinions, slots: [] })).slots.push(slot);
   }
   return [...groups.values()].map(({ opinions, slots }) => {
     const ranges = rangesOf(slots);

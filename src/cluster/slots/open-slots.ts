@@ -1,5 +1,4 @@
 /** Groups open slots by source and target master. Pure. */
-import { getOrAdd } from '../../core/collections.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import { type ClusterNode, nodeById, type Topology } from '../model/topology.ts';
 
@@ -37,7 +36,9 @@ export function openSlotsIn(topology: Topology): OpenSlots[] {
     const [slot = '', sourceId = '', targetId = ''] = key.split(' ');
     const which: OpenSlots['ends'] = at.size === 2 ? 'both' : at.has('source') ? 'source' : 'target';
     const name = `${sourceId} ${targetId} ${which}`;
-    getOrAdd(groups, name, () => ({ sourceId, targetId, slots: [], ends: which })).slots.push(Number(slot));
+    groups
+      .getOrInsertComputed(name, () => ({ sourceId, targetId, slots: [], ends: which }))
+      .slots.push(Number(slot));
   }
   const place = (id: string): number => nodeById(topology, id)?.address.port ?? 0;
   return [...groups.values()]

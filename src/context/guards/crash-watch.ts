@@ -8,7 +8,6 @@ import { isRefused } from '../../client/dial.ts';
 import type { NodeClient } from '../../client/node-client.ts';
 import { OtherServer } from '../../client/proof.ts';
 import type { Clock } from '../../core/clock.ts';
-import { getOrAdd } from '../../core/collections.ts';
 import { TribError } from '../../core/errors.ts';
 import { formatAddress, sameAddress } from '../../protocol/text/addresses.ts';
 import { cutOf, isSameRun, replicationIdOf } from '../../protocol/text/history.ts';
@@ -46,7 +45,7 @@ export class CrashWatch {
   async before(master: NodeClient): Promise<void> {
     const runId = await master.runId();
     if (!runId) return;
-    const process = await getOrAdd(this.#byRunId, runId, () => this.#meet(runId, master));
+    const process = await this.#byRunId.getOrInsertComputed(runId, () => this.#meet(runId, master));
     if (process === undefined) this.#byRunId.delete(runId);
     else process.lastBatchMs = this.#clock.monotonicMs();
   }

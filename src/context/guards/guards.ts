@@ -1,7 +1,6 @@
 /** Keeps one guard for each master that receives keys during a plan. */
 import type { Peer } from '../../client/peer.ts';
 import type { ClientPool } from '../../client/pool.ts';
-import { getOrAdd } from '../../core/collections.ts';
 import { type GuardOptions, TargetGuard } from './target-guard.ts';
 
 export class Guards {
@@ -15,7 +14,10 @@ export class Guards {
   }
 
   of(target: Peer): TargetGuard {
-    return getOrAdd(this.#guards, target.id, () => new TargetGuard(target, this.#pool, this.#options));
+    return this.#guards.getOrInsertComputed(
+      target.id,
+      () => new TargetGuard(target, this.#pool, this.#options),
+    );
   }
 
   get all(): TargetGuard[] {

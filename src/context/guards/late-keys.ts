@@ -9,7 +9,6 @@
 import { type Reply, ReplyError } from '../../client/command.ts';
 import type { NodeClient } from '../../client/node-client.ts';
 import { type Clock, delay } from '../../core/clock.ts';
-import { getOrAdd } from '../../core/collections.ts';
 import { counted } from '../../core/counted.ts';
 import { escapeKey } from '../../core/escape.ts';
 import { growing, poll } from '../../core/poll.ts';
@@ -64,7 +63,7 @@ export class LateKeys {
     if (!(reply instanceof ReplyError) || reply.code !== 'IOERR') return;
     this.#usedMs.delete(name);
     if (hasNotConnected(reply.message)) return;
-    const abandoned = getOrAdd(this.#abandoned, name, () => ({ sentMs, keys: [] }));
+    const abandoned = this.#abandoned.getOrInsertComputed(name, () => ({ sentMs, keys: [] }));
     for (const key of keys) abandoned.keys.push(key);
   }
 

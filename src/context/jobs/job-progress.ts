@@ -1,6 +1,6 @@
 /** Computes the progress of a running job from its events. */
 import type { Clock } from '../../core/clock.ts';
-import { getOrAdd, sumOf } from '../../core/collections.ts';
+import { sumOf } from '../../core/collections.ts';
 import { countMovedSlots, slotsOfPlan } from '../../plan/slots-of-plan.ts';
 import type { SlotRange } from '../../protocol/slots/slot-set.ts';
 import type { TribEvent } from '../events.ts';
@@ -101,7 +101,7 @@ export class JobProgress {
   }
 
   #migrationOf(ends: string) {
-    return getOrAdd(this.#migrations, ends, () => ({ reported: 0, finished: 0 }));
+    return this.#migrations.getOrInsertComputed(ends, () => ({ reported: 0, finished: 0 }));
   }
 
   #addKeys(sent: number): void {

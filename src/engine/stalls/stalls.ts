@@ -70,7 +70,7 @@ export class Stalls {
   async execute(execute: (rest: Plan, context: Running) => Promise<void>): Promise<unknown> {
     const { plan, lock } = this.#run;
     if (this.#isMove) await this.#totals.begin();
-    for (let rest = plan; ; ) {
+    for (let rest = plan; ;) {
       const [{ lease }, { steps }] = [lock, rest];
       if (lease !== undefined && this.#isMove) lease.onRequest = this.#expectation.saw;
       const emit = (event: TribEvent): void => {

@@ -1,6 +1,6 @@
 /** Keeps what is known about moved keys from before any failure: in memory, and in the journal for a later run. */
 
-import { getOrAdd, groupBy, sumOf } from '../../core/collections.ts';
+import { groupBy, sumOf } from '../../core/collections.ts';
 import { TribError } from '../../core/errors.ts';
 import { expectSystemError, unlessSystemError } from '../../core/expected-errors.ts';
 import { reasonOf } from '../../core/file-errors.ts';
@@ -141,7 +141,7 @@ export class Journal extends MasterNotes {
   }
 
   batchesOf(attempt: MoveAttempt): StoredBatches {
-    return getOrAdd(this.#stores, attempt.id, () => {
+    return this.#stores.getOrInsertComputed(attempt.id, () => {
       if (!this.hasAttempt(attempt.id)) this.#begin(attempt);
       const path = this.#file && this.folder?.pathOfBatches(attempt);
       return path === undefined ? new RecordsInMemory() : new RecordFile(path);
@@ -319,7 +319,10 @@ export class Journal extends MasterNotes {
 
   /** Adds slots of which the target had no key when their move began. Returns all since the source's last restart or failover. */
   addNewToTarget({ source }: MoveAttempt, slots: readonly number[]): SlotsView {
-    const all = getOrAdd(this.#newToTarget, `${source.runId} ${source.replicationId}`, () => new SlotSet());
+    const all = this.#newToTarget.getOrInsertComputed(
+      `${source.runId} ${source.replicationId}`,
+      () => new SlotSet(),
+    );
     for (const slot of slots) all.add(slot);
     return all;
   }

@@ -209,7 +209,7 @@ async function deleteAll(step: DeleteOldCopies, aside: SetAside, context: MoveCo
     return settled.filter((slot) => keysOf.get(slot)?.length === keysAtOnce);
   };
   for (const database of await databasesOf(holder))
-    for (const left = [...slots]; left.length > 0; ) {
+    for (const left = [...slots]; left.length > 0;) {
       const some = left.splice(0, slotsAtOnce);
       // Retry, because a master refuses commands for two seconds after its start.
       left.push(

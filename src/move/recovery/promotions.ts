@@ -16,7 +16,7 @@ import { DataWait, joinLimit } from '../../context/data-wait/wait.ts';
 import { note, warning } from '../../context/events.ts';
 import type { Watch } from '../../context/observer.ts';
 import { advice } from '../../core/advice.ts';
-import { getOrAdd, minBy } from '../../core/collections.ts';
+import { minBy } from '../../core/collections.ts';
 import { type NodeRef, nameOfRef, type Shard } from '../../plan/plan.ts';
 import type { Failover } from '../../plan/steps/failover.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
@@ -97,7 +97,7 @@ export class Promotions {
   add(shard: Shard, runId: string, slots: SlotSet, hasAppendOnlyFile = false): void {
     if (shard.replicas.length === 0) return;
     const { observer, clock } = this.#context;
-    const watched: Watched = getOrAdd(this.#watched, runId, () => ({
+    const watched: Watched = this.#watched.getOrInsertComputed(runId, () => ({
       shard,
       runId,
       hasAppendOnlyFile,
@@ -222,7 +222,7 @@ export class Promotions {
     if (!candidates.every(({ info }) => hasBug(versionOf(info), 'refuses-outdated-replicas'))) return false;
     const hasStood = async ({ replica, master }: Follower): Promise<boolean> => {
       const count = await countVoteRequests(replica, pool);
-      const before = getOrAdd(watched.voteRequests, replica.id, () => count);
+      const before = watched.voteRequests.getOrInsertComputed(replica.id, () => count);
       return count > before && master?.flags.includes('fail') === true;
     };
     if (candidates.length === 0 || (await Promise.all(candidates.map(hasStood))).includes(false)) {

@@ -3,7 +3,6 @@
 import { ReplyError } from '../../client/command.ts';
 import { deletedKeysWarning, note, warning } from '../../context/events.ts';
 import { advice } from '../../core/advice.ts';
-import { getOrAdd } from '../../core/collections.ts';
 import { counted } from '../../core/counted.ts';
 import { type NodeRef, nameOfRef } from '../../plan/steps/step-kind.ts';
 import { nameSlots, SlotSet } from '../../protocol/slots/slot-set.ts';
@@ -123,6 +122,6 @@ export class Restorer {
     const begin = () => new SetAside((journal.folder as JournalFolder).pathOfSetAside(random.hex(8)));
     // Without a state folder there is no place for the file. The key then counts as missing, like one without a copy.
     if (copy !== undefined && journal.isOnDisk({ id: attemptId }))
-      getOrAdd(this.#files, reason, begin).add(database, name, copy);
+      this.#files.getOrInsertComputed(reason, begin).add(database, name, copy);
   }
 }

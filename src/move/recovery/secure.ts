@@ -7,7 +7,7 @@ import { type Outcome, uninterruptible } from '../../context/context.ts';
 import { warning } from '../../context/events.ts';
 import { advice, inMessage } from '../../core/advice.ts';
 import { within } from '../../core/clock.ts';
-import { filterAsync, getOrAdd } from '../../core/collections.ts';
+import { filterAsync } from '../../core/collections.ts';
 import { TribError } from '../../core/errors.ts';
 import { unavoidable } from '../../core/unavoidable.ts';
 import { operationTraits } from '../../plan/operation-traits.ts';
@@ -139,7 +139,7 @@ async function settleAll(
   const disks = new Map<string, Disk>();
   const settleOne = async (target: NodeRef): Promise<void> => {
     const own = attempts.filter((attempt) => attempt.target.id === target.id);
-    const disk = getOrAdd(disks, target.address.host, () => new Disk());
+    const disk = disks.getOrInsertComputed(target.address.host, () => new Disk());
     const hasKeys =
       (own.some((attempt) => journal.hasSent(attempt)) && !(await areCancelled(own, target, context))) ||
       journal.earlierTargets.some(({ id }) => id === target.id);

@@ -2,7 +2,6 @@
  * Finds the absent keys that trib must not put back, because clients may have deleted them. That is no proof, so
  * they still count as missing. Pure.
  */
-import { getOrAdd } from '../../core/collections.ts';
 import type { Batch, Found } from '../journal/records.ts';
 import { connectionOf, runOfKeys, type Sighting, type Survivors } from './judge-batches.ts';
 
@@ -44,8 +43,7 @@ export class Gaps {
 
   /** Records the gaps of a batch. Call it in the order of each attempt's batches. */
   add({ batch, found }: Pick<Sighting, 'batch' | 'found'>): void {
-    const order = getOrAdd(
-      this.#connections,
+    const order = this.#connections.getOrInsertComputed(
       connectionOf(batch),
       (): Order => ({ enclosed: new Set(), gap: [] }),
     );

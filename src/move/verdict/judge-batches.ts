@@ -4,7 +4,7 @@
  * The readings around a batch place it before or beyond the cut (protocol/text/history.ts). Where they do not, its keys are looked up.
  */
 
-import { getOrAdd, sumOf } from '../../core/collections.ts';
+import { sumOf } from '../../core/collections.ts';
 import type { Fate, ShardChange } from '../../protocol/text/history.ts';
 import { isSameRun } from '../../protocol/text/history.ts';
 import type { Batch, Found, SlotRecord } from '../journal/records.ts';
@@ -108,7 +108,7 @@ export class Survivors {
   add({ batch, found, activity, isServed, isOfFailedRun, mayHaveOldCopies }: Sighting): void {
     if (!batch.isSent || !isOfFailedRun || mayHaveOldCopies === true) return;
     const isUntouched = activity.sinceFailure !== 'writes' || !isServed;
-    const order = getOrAdd(this.#connections, connectionOf(batch), () => ({ last: -1, equal: 0 }));
+    const order = this.#connections.getOrInsertComputed(connectionOf(batch), () => ({ last: -1, equal: 0 }));
     for (const [index, place] of found.entries()) {
       if (place === 'absent' || place === 'same') order.equal = place === 'same' ? order.equal + 1 : 0;
       const isProof = isUntouched

@@ -1,6 +1,6 @@
 /** Sums up the fates of the keys that were sent to a target before its failure. Pure. */
 
-import { getOrAdd, sumOf } from '../../core/collections.ts';
+import { sumOf } from '../../core/collections.ts';
 import type { Check } from '../../plan/reports.ts';
 import { type SlotRange, SlotSet } from '../../protocol/slots/slot-set.ts';
 import type { Fate } from '../../protocol/text/history.ts';
@@ -35,7 +35,7 @@ export class KeyFates {
 
   add(fate: Fate, slot: number, missing: number, name?: string): void {
     if (fate === 'kept') return;
-    this.#missing[fate].set(slot, getOrAdd(this.#missing[fate], slot, () => 0) + missing);
+    this.#missing[fate].set(slot, this.#missing[fate].getOrInsertComputed(slot, () => 0) + missing);
     const names = this.#names[missing > 0 ? fate : 'present'];
     if (name !== undefined && names.length < maxNames) names.push(name);
   }

@@ -5,8 +5,7 @@
 import { performance } from 'node:perf_hooks';
 
 function cyclesSinceStart(): number {
-  // Node.js before 20.18 does not count them.
-  return performance.nodeTiming.uvMetricsInfo?.loopCount ?? 0;
+  return performance.nodeTiming.uvMetricsInfo.loopCount;
 }
 
 function busyMicrosecondsSinceStart(): number {

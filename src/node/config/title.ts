@@ -21,7 +21,7 @@ export function expandTitle(
   valueFor: (variable: TitleVariable) => string,
 ): string | undefined {
   let result = '';
-  for (let at = 0; at < template.length; ) {
+  for (let at = 0; at < template.length;) {
     const open = template.indexOf('{', at);
     if (open < 0) return (result + template.slice(at)).trim();
     result += template.slice(at, open);

@@ -319,7 +319,7 @@ export class Database {
 
   randomKey(): string | undefined {
     const allExpiring = this.#expiring.size === this.#store.size;
-    for (let tries = RANDOM_TRIES; ; ) {
+    for (let tries = RANDOM_TRIES; ;) {
       const entry = this.#store.random(this.#deps.random);
       if (entry === undefined) return undefined;
       if (entry.timeToLive === undefined) return entry.key;

@@ -41,7 +41,7 @@ export function prefetchValues(
   members: readonly string[],
 ): void {
   let loaded = 0;
-  for (let from = 0; from < entries.length; ) {
+  for (let from = 0; from < entries.length;) {
     const entry = entries[from];
     let to = from + 1;
     while (to < entries.length && entries[to] === entry) to++;

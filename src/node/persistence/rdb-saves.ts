@@ -111,7 +111,7 @@ export class RdbSaves {
     const dirtyBefore = stats.dirty;
     this.#final = writing;
     try {
-      for (let endMs = clock.monotonicMs() + TURN_MS; ; ) {
+      for (let endMs = clock.monotonicMs() + TURN_MS; ;) {
         const keysBefore = snapshot.keysWritten;
         if (writing.next().done) break;
         delay.addKeys(snapshot.keysWritten - keysBefore);

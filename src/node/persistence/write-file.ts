@@ -39,7 +39,7 @@ export function* writingFile(
     operation = 'write';
     let unsyncedBytes = 0;
     for (const piece of pieces) {
-      for (let at = 0; at < piece.length; ) at += writeSync(file, piece, at);
+      for (let at = 0; at < piece.length;) at += writeSync(file, piece, at);
       unsyncedBytes += piece.length;
       if (syncBytes > 0 && unsyncedBytes >= syncBytes) {
         fdatasyncSync(file);

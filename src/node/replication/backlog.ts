@@ -57,7 +57,7 @@ export class Backlog {
 
   /** Appends a latin1 string, or a copy of bytes. */
   append(data: string | Uint8Array): void {
-    for (let from = 0; from < data.length; ) {
+    for (let from = 0; from < data.length;) {
       const block = this.#blockWithRoom(data.length - from);
       const count = Math.min(data.length - from, block.bytes.length - block.used);
       if (typeof data === 'string') {

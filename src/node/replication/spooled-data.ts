@@ -79,7 +79,7 @@ export class SpooledData implements IncomingData {
     this.#check(this.#scanner.feed(bytes));
     this.#spooledBytes += bytes.length;
     try {
-      for (let at = 0; at < bytes.length; ) at += writeSync(this.#openFile(), bytes, at);
+      for (let at = 0; at < bytes.length;) at += writeSync(this.#openFile(), bytes, at);
     } catch (reason) {
       throw new Error(
         `Write error or short write writing to the DB dump file needed for MASTER <-> REPLICA synchronization: ${systemErrorText(reason)}`,

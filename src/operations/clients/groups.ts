@@ -1,7 +1,7 @@
 /** Groups connections by host, user and name, and ranks the groups by the share of a node that they take. Pure. */
 
 import { setsToSum } from '../../core/alike.ts';
-import { getOrAdd, groupBy, minBy, sumOf } from '../../core/collections.ts';
+import { groupBy, minBy, sumOf } from '../../core/collections.ts';
 import { escapeKey } from '../../core/escape.ts';
 import type { ClientGroup, ClientSum, ClientsReport } from '../../plan/load-reports.ts';
 import { hostOfClient, type ListedClient } from '../../protocol/text/client-list.ts';
@@ -47,7 +47,7 @@ export function sharesOf(clients: readonly ListedClient[], of: NodeLimits): Shar
     const { id, user, bufferBytes, command, isBlocked } = client;
     const [host, name] = [hostOfClient(client.address), client.isServer ? '(replication)' : client.name];
     const largest = { node: of.node, id, bufferBytes };
-    const share = getOrAdd(shares, `${host} ${user} ${name}`, () => ({
+    const share = shares.getOrInsertComputed(`${host} ${user} ${name}`, () => ({
       ...{ of, host, user, name, largest, commands: new Map() },
       ...{ connections: 0, idle: 0, blocked: 0, bufferBytes: 0 },
     }));

@@ -10,7 +10,6 @@ import { type Replacement, splitShards } from '../../cluster/outages/broken-move
 import { planRecovery } from '../../cluster/outages/recovery.ts';
 import { slotsLeftOnReplicas } from '../../cluster/slots/replica-slots.ts';
 import { type SlotFacts, slotsInDoubt, slotsWithStrays } from '../../cluster/slots/slot-facts.ts';
-import { getOrAdd } from '../../core/collections.ts';
 import { reunionSteps } from '../../move/recovery/plan-shards.ts';
 import { type MoveOptions, type Plan, plainPlan, refTo, type Step } from '../../plan/plan.ts';
 import { shareOut } from '../../plan/share-out.ts';
@@ -182,8 +181,8 @@ class Groups {
 
   /** `ids` identifies the step within its phase. `step` need not have the final slots. */
   add(phase: Phase, slot: number, ids: readonly string[], step: Step): void {
-    const groups = getOrAdd(this.#byPhase, phase, () => new Map());
-    getOrAdd(groups, ids.join(), () => ({ step, slots: [] })).slots.push(slot);
+    const groups = this.#byPhase.getOrInsertComputed(phase, () => new Map());
+    groups.getOrInsertComputed(ids.join(), () => ({ step, slots: [] })).slots.push(slot);
   }
 
   steps(): Step[] {

@@ -149,7 +149,7 @@ class RebalanceProgress {
     pair.moved++;
     if (index !== this.#current) return '';
     let text = '#';
-    for (let shown = pair; shown.moved === countSlots(shown.move.slots); ) {
+    for (let shown = pair; shown.moved === countSlots(shown.move.slots);) {
       text += '\n';
       this.#current++;
       const next = this.#pairs[this.#current];

@@ -7,7 +7,6 @@ import type { ClientPool } from '../../client/pool.ts';
 import type { ClusterNode } from '../../cluster/model/topology.ts';
 import { ByteReader, BytesError } from '../../core/bytes.ts';
 import type { Clock } from '../../core/clock.ts';
-import { getOrAdd } from '../../core/collections.ts';
 import { listOf } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
 import { escapeKey } from '../../core/escape.ts';
@@ -120,7 +119,7 @@ export class Holdable {
   #note({ key }: RdbKey, obstacle: Obstacle | undefined): void {
     if (obstacle === undefined) return;
     const { reason, hint } = obstacle;
-    const concerned = getOrAdd(this.#found, reason, () => ({ hint, names: [], keys: 0 }));
+    const concerned = this.#found.getOrInsertComputed(reason, () => ({ hint, names: [], keys: 0 }));
     if (concerned.names.length < maxNames) concerned.names.push(escapeKey(key));
     concerned.keys++;
   }
@@ -144,11 +143,11 @@ export class Holdable {
   async #ask(key: RdbKey, nowMs: number): Promise<void> {
     const { db, object } = key;
     const ofDatabase =
-      db === 0 ? undefined : await getOrAdd(this.#asked, db, () => this.#obstacleOfDatabase(db));
+      db === 0 ? undefined : await this.#asked.getOrInsertComputed(db, () => this.#obstacleOfDatabase(db));
     if (ofDatabase !== undefined) return this.#note(key, ofDatabase);
     if (object.type !== MODULE_VALUE) return this.#note(key, this.#obstacleOfType(key, nowMs));
     const id = object.body.latin1Slice(0, MODULE_ID_BYTES);
-    this.#note(key, await getOrAdd(this.#asked, id, () => this.#obstacleOfModule(key)));
+    this.#note(key, await this.#asked.getOrInsertComputed(id, () => this.#obstacleOfModule(key)));
   }
 
   async #obstacleOfDatabase(db: number): Promise<Obstacle | undefined> {

@@ -1,7 +1,6 @@
 /** Merges the slow logs of nodes by command and key, and says what they lack. Pure. */
 
 import { foldIdentifiers, setsToSum } from '../../core/alike.ts';
-import { getOrAdd } from '../../core/collections.ts';
 import { counted } from '../../core/counted.ts';
 import { roughly } from '../../core/duration.ts';
 import { escapeKey } from '../../core/escape.ts';
@@ -53,7 +52,7 @@ export class SlowCommands {
     const command = titleOfCommand(args.filter(isLoggedArgument));
     const key = command === 'KEYS' ? args[1] : keysOfCommand(args, this.#positions).find(isLoggedArgument);
     const client = `${hostOfClient(address)}${name === '' ? '' : `/${name}`}`;
-    const sum = getOrAdd(this.#sums, JSON.stringify([command, key]), () => emptySum(command, key));
+    const sum = this.#sums.getOrInsertComputed(JSON.stringify([command, key]), () => emptySum(command, key));
     addTo(sum, {
       count: 1,
       microseconds,

@@ -4,7 +4,6 @@ import * as v from 'valibot';
 import { type ClusterNode, nodeById, type Topology } from '../../cluster/model/topology.ts';
 import { answeringMasters, claimantsBySlot } from '../../cluster/slots/slot-facts.ts';
 import { advice } from '../../core/advice.ts';
-import { getOrAdd } from '../../core/collections.ts';
 import { TribError } from '../../core/errors.ts';
 import { formatRanges, rangesOf, type SlotRange, type SlotSet } from '../../protocol/slots/slot-set.ts';
 import { hasTrait } from '../../protocol/text/releases.ts';
@@ -71,7 +70,7 @@ export function rollBackSteps(topology: Topology, leave: SlotSet | undefined): R
       leave?.has(slot)
     )
       continue;
-    const pair = getOrAdd(pairs, holder.id + owner.id, () => ({
+    const pair = pairs.getOrInsertComputed(holder.id + owner.id, () => ({
       source: refTo(holder),
       target: refTo(owner),
       slots: [],

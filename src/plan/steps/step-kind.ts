@@ -69,14 +69,7 @@ export interface Right {
  * "take-over": it becomes a replica, then the master. "promote": it is a replica and becomes the master.
  */
 export type Way =
-  | 'migrate'
-  | 'atomic'
-  | 'import'
-  | 'restore'
-  | 'sync'
-  | 'replicate'
-  | 'take-over'
-  | 'promote';
+  'migrate' | 'atomic' | 'import' | 'restore' | 'sync' | 'replicate' | 'take-over' | 'promote';
 
 /** A server outside the cluster has the `id` "", and `externalId` if the plan knows its ID. */
 export interface End extends Peer {

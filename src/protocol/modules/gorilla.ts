@@ -54,7 +54,7 @@ class Bits {
   few(count: number): number {
     if (this.#at + count > this.#data.length * 8) throw new BytesError('a chunk ends inside a sample');
     let result = 0;
-    for (let done = 0; done < count; ) {
+    for (let done = 0; done < count;) {
       const skipped = this.#at & 7;
       const taken = Math.min(8 - skipped, count - done);
       result |= (((this.#data[this.#at >>> 3] as number) >> skipped) & ((1 << taken) - 1)) << done;

@@ -19,8 +19,7 @@ export interface RdbKey extends KeyFacts {
 
 /** Functions come before keys. `code` is the latin1 code of a library. */
 export type RdbItem =
-  | { readonly kind: 'key'; readonly key: RdbKey }
-  | { readonly kind: 'function'; readonly code: string };
+  { readonly kind: 'key'; readonly key: RdbKey } | { readonly kind: 'function'; readonly code: string };
 
 interface ScanOptions extends Partial<Pick<WalkOptions, 'anyVersion' | 'checksum'>> {
   /** Count bytes after the end of the file instead of refusing them. */

@@ -114,7 +114,7 @@ export class PlainRequests {
       let length = (bytes[at + 1] as number) - ZERO;
       if (bytes[at] !== DOLLAR || !(length >= 0 && length <= 9)) return undefined;
       at += 2;
-      for (let digit = (bytes[at] as number) - ZERO; digit >= 0 && digit <= 9; ) {
+      for (let digit = (bytes[at] as number) - ZERO; digit >= 0 && digit <= 9;) {
         // The full parser checks leading zeros, and lengths from a million bytes on against the configured limits.
         if (length === 0 || length > 99_999) return undefined;
         length = length * 10 + digit;

@@ -37,7 +37,7 @@ export class SlotSet implements Iterable<number> {
     let slot = Number.NEGATIVE_INFINITY;
     for (const { first, last } of [...ranges].sort((one, other) => one.first - other.first)) {
       // In this order, all bytes from `slot` on are still empty.
-      for (slot = Math.max(slot, first); slot <= last; ) {
+      for (slot = Math.max(slot, first); slot <= last;) {
         const bytes = slot % 8 === 0 && isSlot(slot) && isSlot(last) ? (last + 1 - slot) >> 3 : 0;
         if (bytes === 0) set.add(slot++);
         else set.bitmap.fill(0xff, slot / 8, slot / 8 + bytes);

@@ -103,7 +103,7 @@ export function parseAddress(word: string): Address {
  */
 export function parseEndpoints(words: readonly string[]): Endpoint[] {
   const endpoints: Endpoint[] = [];
-  for (let rest: readonly string[] = words.flatMap(splitAddresses); rest.length > 0; ) {
+  for (let rest: readonly string[] = words.flatMap(splitAddresses); rest.length > 0;) {
     const taken = takeEndpoint(rest);
     endpoints.push(taken.endpoint);
     rest = taken.rest;

@@ -9,15 +9,7 @@ import { type InfoFields, infoKeyCount, infoNumber, replicaLinks } from './info.
  * during the flush; the caller then reports "blocked".
  */
 export type Phase =
-  | 'snapshot'
-  | 'transfer'
-  | 'flush'
-  | 'blocked'
-  | 'load-copy'
-  | 'catch-up'
-  | 'load'
-  | 'save'
-  | 'rewrite';
+  'snapshot' | 'transfer' | 'flush' | 'blocked' | 'load-copy' | 'catch-up' | 'load' | 'save' | 'rewrite';
 
 export interface Work {
   readonly phase: Phase;

@@ -2,7 +2,6 @@
  * Parses the replies to CLUSTER NODES of all nodes of a cluster. 1000 nodes send 150 MB, but a line about a node is the
  * same in most of them, apart from ping times and the flag "myself". Such lines are compared as bytes and parsed once.
  */
-import { getOrAdd } from '../../core/collections.ts';
 import { type NodeLine, parseNodeLine, parseNodes } from './nodes.ts';
 
 export interface ParsedNodes {
@@ -71,14 +70,14 @@ export class NodesParser {
   }
 
   #kindOf(differences: string): object {
-    return getOrAdd(this.#kinds, differences, () => ({}));
+    return this.#kinds.getOrInsertComputed(differences, () => ({}));
   }
 }
 
 function referenceOf(reply: Buffer, lines: readonly NodeLine[]): Reference {
   const bytes = viewOf(reply);
   const places = new Map<number, Places>();
-  for (let start = 0, index = 0; index < lines.length; ) {
+  for (let start = 0, index = 0; index < lines.length;) {
     const end = endOfLine(reply, start);
     if (reply.toString('latin1', start, end).trim() !== '') {
       let pings = start;

@@ -6,14 +6,7 @@
 import { formatRange, isSlot, type SlotRange, SlotSet } from '../slots/slot-set.ts';
 
 export type NodeFlag =
-  | 'myself'
-  | 'master'
-  | 'slave'
-  | 'fail?'
-  | 'fail'
-  | 'handshake'
-  | 'noaddr'
-  | 'nofailover';
+  'myself' | 'master' | 'slave' | 'fail?' | 'fail' | 'handshake' | 'noaddr' | 'nofailover';
 
 /** A slot that is being migrated. `nodeId` is the other node. */
 export interface OpenSlot {

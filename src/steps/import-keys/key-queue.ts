@@ -1,7 +1,6 @@
 /** Queues keys that are listed but not sent yet, by target master and database. */
 
 import type { Peer } from '../../client/peer.ts';
-import { getOrAdd } from '../../core/collections.ts';
 
 /** Keys for one or a few MIGRATE commands. */
 export interface Batch {
@@ -43,7 +42,9 @@ export class KeyQueue {
   /** Ignores keys after the end. */
   add(target: Peer, database: number, key: Buffer): void {
     if (this.#hasEnded) return;
-    getOrAdd(this.#lanes, `${target.id} ${database}`, () => ({ target, database, keys: [] })).keys.push(key);
+    this.#lanes
+      .getOrInsertComputed(`${target.id} ${database}`, () => ({ target, database, keys: [] }))
+      .keys.push(key);
     this.#count++;
   }
 

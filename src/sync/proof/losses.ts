@@ -1,6 +1,5 @@
 /** Counts what a sync would destroy on its target, and names examples. Pure. */
 
-import { getOrAdd } from '../../core/collections.ts';
 import { counted } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
 import type { Hint } from '../../core/hint.ts';
@@ -43,7 +42,7 @@ export class Losses {
   add(loss: Loss, name: KeyName, isProven: boolean): void {
     this.#isProven ||= isProven;
     this.databases.add(name.db);
-    const found = getOrAdd(this.#found, loss, () => ({ count: 0, examples: [] }));
+    const found = this.#found.getOrInsertComputed(loss, () => ({ count: 0, examples: [] }));
     const example = found.count < maxExamples ? nameOfKey(name) : undefined;
     // A key may be compared twice.
     if (example !== undefined && found.examples.includes(example)) return;

@@ -51,7 +51,7 @@ export async function findInCluster(
   });
   const mayServe = (line: NodeLine): boolean =>
     isMaster(line) && line.port !== 0 && (line.slots.length > 0 || !line.flags.includes('fail'));
-  for (let count = 0; count < views.size; ) {
+  for (let count = 0; count < views.size;) {
     count = views.size;
     await Promise.all(listed().filter(mayServe).map(peerOf).map(add));
   }

@@ -276,7 +276,7 @@ export class KeySender {
 
   /** Compares keys that already exist, in portions, to limit the values in memory. */
   async #compare(place: Place, entries: readonly Entry[], round: Round): Promise<void> {
-    for (let start = 0; start < entries.length; ) {
+    for (let start = 0; start < entries.length;) {
       let [end, bytes] = [start, 0];
       while (end < entries.length && bytes < batchBytes) bytes += bytesOf(entries[end++] as Entry);
       await this.#compareSome(place, entries.slice(start, end), round);

@@ -181,7 +181,7 @@ describe('command lines of redis-cli', () => {
     expect(isRedisCli(wordsOf(line))).toBe(false);
   });
 
-  it('accepts options before --cluster and after the arguments', () => {
+  it('accepts options before --cluster and after the arguments', async () => {
     const options = Object.entries(clusterOptions).map(([name, { valued }]) =>
       valued ? [`--cluster-${name}`, '5'] : [`--cluster-${name}`],
     );
@@ -193,7 +193,7 @@ describe('command lines of redis-cli', () => {
       'fix a:1',
       'call a:1 ping',
     ];
-    forAll(
+    await forAll(
       [
         fc.constantFrom(...commands),
         fc.uniqueArray(fc.constantFrom(...options), { selector: ([name]) => name ?? '' }),

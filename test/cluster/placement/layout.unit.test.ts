@@ -102,7 +102,7 @@ describe('layOut', () => {
     expectThrown(() => layOut(layout, absent), 'usage', message);
   });
 
-  it('spreads replicas evenly over zones, and gives the same result when repeated', () => {
+  it('spreads replicas evenly over zones, and gives the same result when repeated', async () => {
     const zonesOf = fc.integer({ min: 2, max: 5 }).chain((masters) =>
       fc.integer({ min: 1, max: 2 }).chain((replicas) =>
         fc
@@ -118,7 +118,7 @@ describe('layOut', () => {
           ),
       ),
     );
-    forAll([zonesOf], { seed: 20_251_122, numRuns: 300 }, (layout) => {
+    await forAll([zonesOf], { seed: 20_251_122, numRuns: 300 }, (layout) => {
       const { masters, replicas } = layOut(layout, absent);
       const counts = masters.map((master) => replicas.filter((place) => place.master === master).length);
       expect(Math.max(...counts) - Math.min(...counts)).toBeLessThanOrEqual(1);

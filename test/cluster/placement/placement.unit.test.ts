@@ -60,8 +60,8 @@ describe('divideSlots', () => {
     expect(divideSlots(count).map(({ first, last }) => `${first}-${last}`)).toEqual(expected);
   });
 
-  it('covers every slot once, in shares that differ by at most one', () => {
-    forAll([fc.integer({ min: 1, max: 1000 })], { numRuns: sampleOf(100) }, (count) => {
+  it('covers every slot once, in shares that differ by at most one', async () => {
+    await forAll([fc.integer({ min: 1, max: 1000 })], { numRuns: sampleOf(100) }, (count) => {
       const ranges = divideSlots(count);
       expect(ranges[0]?.first).toBe(0);
       expect(ranges.at(-1)?.last).toBe(16383);
@@ -127,9 +127,9 @@ describe('placeNodes', () => {
   );
 
   // The search only swaps pairs. On uneven hosts, such as "bddbcbddc", it can leave more replicas together than necessary.
-  it('finds the best possible separation from the masters on any hosts, and grades the result', () => {
+  it('finds the best possible separation from the masters on any hosts, and grades the result', async () => {
     const hosts = fc.string({ unit: fc.constantFrom('a', 'b', 'c', 'd'), minLength: 9, maxLength: 12 });
-    forAll(
+    await forAll(
       [hosts, fc.integer({ min: 1, max: 2 })],
       { seed: 1, numRuns: sampleOf(50) },
       (letters, perMaster) => {
@@ -143,9 +143,9 @@ describe('placeNodes', () => {
     );
   });
 
-  it('uses every node once, and keeps the number of replicas', () => {
+  it('uses every node once, and keeps the number of replicas', async () => {
     const hosts = fc.array(fc.constantFrom('a', 'b', 'c', 'd'), { minLength: 6, maxLength: 24 });
-    forAll(
+    await forAll(
       [hosts, fc.integer({ min: 0, max: 2 }), fc.integer()],
       { numRuns: sampleOf(50) },
       (letters, replicas, seed) => {

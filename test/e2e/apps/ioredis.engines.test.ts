@@ -176,7 +176,7 @@ describePlaces(
           ? place.ioredis({ keyPrefix: 'app:' })
           : place.ioredis({ redisOptions: { keyPrefix: 'app:' } });
       await client.set('key', 'value');
-      const copy = client.duplicate();
+      const copy = (client as Redis).duplicate();
       place.atEnd(() => copy.disconnect());
       expect(await copy.get('key')).toBe('value');
       expect(await place.ioredis().get('app:key')).toBe('value');

@@ -44,15 +44,15 @@ async function runTable(
 for (let lane = 0; lane < lanes; lane++)
   describe.concurrent('No command harms a server, a key or an application', () => {
     for (const engine of servers.filter((_, index) => index % lanes === lane)) {
-      const options = { ...needs(engine), timeout: 600_000 };
-      it.sequential(`on ${titleOf(engine)}`, options, (test) => runTable(engine, test));
+      const options = { ...needs(engine), timeout: 600_000, concurrent: false };
+      it(`on ${titleOf(engine)}`, options, (test) => runTable(engine, test));
       if (inject('mode') === 'ci') continue;
       if (engine === 'redis-8.8')
-        it.sequential('on a server that is newer than trib', options, (test) =>
+        it('on a server that is newer than trib', options, (test) =>
           runTable(engine, test, (site) => site.lookNewer()),
         );
       if (engine === 'redis-7.2')
-        it.sequential('behind an imitation of a hosted service', options, async (test) => {
+        it('behind an imitation of a hosted service', options, async (test) => {
           const refusals: string[] = [];
           await runTable(engine, test, (site) => runBehindHostedService(site, refusals));
           expect(refusals).toEqual(refusedRows);

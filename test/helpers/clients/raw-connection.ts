@@ -28,7 +28,7 @@ export class RawConnection {
       returnReply: (reply: RawReply) => this.#pending.shift()?.resolve(reply),
       returnError: (error: Error) => this.#pending.shift()?.resolve(error),
     });
-    socket.on('data', (chunk) => parser.execute(chunk));
+    socket.on('data', (chunk: Buffer) => parser.execute(chunk));
     socket.on('error', () => socket.destroy());
     socket.on('close', () => {
       for (const { reject } of this.#pending.splice(0)) reject(new Error('the connection was closed'));

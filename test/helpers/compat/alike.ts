@@ -45,7 +45,7 @@ export class Replies {
 /** Splits an array reply into its encoded elements. */
 function elementsOf(reply: string): string[] {
   const elements: string[] = [];
-  for (let at = reply.indexOf('\r\n') + 2; reply.startsWith('*') && at < reply.length; ) {
+  for (let at = reply.indexOf('\r\n') + 2; reply.startsWith('*') && at < reply.length;) {
     const end = replyEnd(reply, at);
     elements.push(reply.slice(at, end));
     at = end;

@@ -51,7 +51,7 @@ export async function differenceIn(
   let shortest = commands.slice(0, at + 1);
   const kind = shortest[at]?.[0] ?? DATA;
   for (let size = Math.ceil(shortest.length / 2); size >= 1; size = size === 1 ? 0 : Math.ceil(size / 2)) {
-    for (let from = 0; from < shortest.length; ) {
+    for (let from = 0; from < shortest.length;) {
       const fewer = [...shortest.slice(0, from), ...shortest.slice(from + size)];
       const still = await firstDifference(trial, fewer);
       if (still === undefined || (fewer[still[0]]?.[0] ?? DATA) !== kind) from += size;

@@ -198,7 +198,7 @@ export class FakeCluster {
       },
       returnError: () => socket.destroy(),
     });
-    socket.on('data', (chunk) => parser.execute(chunk));
+    socket.on('data', (chunk: Buffer) => parser.execute(chunk));
   }
 
   #chance(perThousand: number): boolean {

@@ -125,7 +125,7 @@ export class ModelDisk implements Disk {
 
   async *pieces(path: string, pieceBytes: () => number): AsyncGenerator<Buffer> {
     const { bytes } = this.#inode(path);
-    for (let at = 0; at < bytes.length; ) {
+    for (let at = 0; at < bytes.length;) {
       const end = at + pieceBytes();
       yield Buffer.from(bytes.subarray(at, end));
       at = end;

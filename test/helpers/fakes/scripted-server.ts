@@ -31,7 +31,7 @@ export async function scriptedServer(script: Script, id?: string): Promise<Scrip
       },
       returnError: () => socket.destroy(),
     });
-    socket.on('data', (chunk) => parser.execute(chunk));
+    socket.on('data', (chunk: Buffer) => parser.execute(chunk));
   });
   return { ...server, address: { host: '127.0.0.1', port: server.port }, requests };
 }

@@ -36,7 +36,7 @@ process.once('exit', () => {
 /** Returns the end offset of each command in the encoded requests. */
 function endsOf(bytes) {
   const ends = [];
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     let args;
     [args, at] = numberAt(bytes, at);
     for (; args > 0; args--) {

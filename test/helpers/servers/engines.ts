@@ -95,8 +95,7 @@ export function describeOnEach<Engines extends TestEngine[]>(
 
 /** Options for clusters that behave like Redis 7.0. */
 export type Redis7 =
-  | { readonly engine: 'redis-server' }
-  | { readonly engine: 'bundled'; readonly version: 'redis-7.0' };
+  { readonly engine: 'redis-server' } | { readonly engine: 'bundled'; readonly version: 'redis-7.0' };
 
 /**
  * Defines the tests for Redis 7.0, and for bundled nodes limited to that release: slots move with MIGRATE on both.

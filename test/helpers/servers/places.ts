@@ -110,8 +110,8 @@ export class Place {
   ioredis(options: RedisOptions & ClusterOptions = {}): Redis | Cluster {
     const client =
       this.mode === 'single'
-        ? new Redis(this.port, options)
-        : new Cluster([{ host: '127.0.0.1', port: this.port }], options);
+        ? new Redis(this.port, options as object)
+        : new Cluster([{ host: '127.0.0.1', port: this.port }], options as object);
     this.atEnd(() => client.disconnect());
     return client;
   }

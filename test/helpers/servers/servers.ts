@@ -61,7 +61,7 @@ export async function startServers(
     ...options,
   });
   try {
-    for (let at = 0; at < engines.length; ) {
+    for (let at = 0; at < engines.length;) {
       const engine = engines[at] as TestEngine;
       const others = engines.slice(at).findIndex((other) => other !== engine);
       const count = others < 0 ? engines.length - at : others;

@@ -258,7 +258,7 @@ describe('active expiry', () => {
 });
 
 describe('a database compared with a model', () => {
-  it('behaves like a Map of values and expiry times', () => {
+  it('behaves like a Map of values and expiry times', async () => {
     const key = fc.integer({ min: 0, max: 12 }).map((n) => `k${n}`);
     const operation = fc.oneof(
       fc.record({ do: fc.constant('set' as const), key, ttl: fc.option(fc.integer({ min: 1, max: 50 })) }),
@@ -268,7 +268,7 @@ describe('a database compared with a model', () => {
       fc.record({ do: fc.constant('move' as const), key, to: key }),
       fc.record({ do: fc.constant('wait' as const), ms: fc.integer({ min: 0, max: 20 }) }),
     );
-    forAll(
+    await forAll(
       [fc.array(operation, { maxLength: 80 }), fc.boolean()],
       { numRuns: 200 },
       (operations, slotted) => {

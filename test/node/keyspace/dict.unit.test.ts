@@ -23,33 +23,37 @@ function filled(count: number, prefix = 'key:'): Dict<Item> {
 }
 
 describe('Dict', () => {
-  it('behaves like a Map for any sequence of operations', () => {
+  it('behaves like a Map for any sequence of operations', async () => {
     const key = fc.integer({ min: 0, max: 60 }).map((n) => `k${n}`);
     const operation = fc.oneof(
       fc.record({ do: fc.constant('put' as const), key, value: fc.integer() }),
       fc.record({ do: fc.constant('remove' as const), key }),
       fc.record({ do: fc.constant('find' as const), key }),
     );
-    forAll([fc.array(operation, { maxLength: 400 }), fc.nat()], { numRuns: 200 }, (operations, seed) => {
-      const dict = newDict(seed);
-      const model = new Map<string, number>();
-      for (const op of operations) {
-        if (op.do === 'put') {
-          const found = dict.find(op.key);
-          expect(found?.value).toBe(model.get(op.key));
-          if (found === undefined) dict.insert(item(op.key, op.value));
-          else found.value = op.value;
-          model.set(op.key, op.value);
-        } else if (op.do === 'remove') {
-          expect(dict.remove(op.key)?.value).toBe(model.get(op.key));
-          model.delete(op.key);
-        } else expect(dict.find(op.key)?.value).toBe(model.get(op.key));
-        expect(dict.size).toBe(model.size);
-      }
-      const entries = [...dict.entries()].map((entry) => [entry.key, entry.value] as const);
-      expect(new Map(entries)).toEqual(model);
-      expect(entries.length).toBe(model.size);
-    });
+    await forAll(
+      [fc.array(operation, { maxLength: 400 }), fc.nat()],
+      { numRuns: 200 },
+      (operations, seed) => {
+        const dict = newDict(seed);
+        const model = new Map<string, number>();
+        for (const op of operations) {
+          if (op.do === 'put') {
+            const found = dict.find(op.key);
+            expect(found?.value).toBe(model.get(op.key));
+            if (found === undefined) dict.insert(item(op.key, op.value));
+            else found.value = op.value;
+            model.set(op.key, op.value);
+          } else if (op.do === 'remove') {
+            expect(dict.remove(op.key)?.value).toBe(model.get(op.key));
+            model.delete(op.key);
+          } else expect(dict.find(op.key)?.value).toBe(model.get(op.key));
+          expect(dict.size).toBe(model.size);
+        }
+        const entries = [...dict.entries()].map((entry) => [entry.key, entry.value] as const);
+        expect(new Map(entries)).toEqual(model);
+        expect(entries.length).toBe(model.size);
+      },
+    );
   });
 
   it('preallocates buckets while it is empty, up to a limit', () => {
@@ -78,9 +82,9 @@ describe('Dict', () => {
     expect(dict.find('key:5')).toBeUndefined();
   });
 
-  it('scan returns all entries that exist throughout, even if the table is resized', () => {
+  it('scan returns all entries that exist throughout, even if the table is resized', async () => {
     const sizes = fc.integer({ min: 1, max: 400 });
-    forAll(
+    await forAll(
       [sizes, sizes, sizes, fc.nat(), fc.boolean()],
       { numRuns: 150 },
       (stay, come, go, seed, finish) => {

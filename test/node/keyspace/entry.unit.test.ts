@@ -8,8 +8,8 @@ const change = fc.oneof(
   fc.record({ expireAtMs: fc.constantFrom(-1, 0, 5_000_000_000_000) }),
 );
 
-it('an entry keeps its time to live, encoding hint and last snapshot apart', () => {
-  forAll([fc.array(change, { maxLength: 20 })], (changes) => {
+it('an entry keeps its time to live, encoding hint and last snapshot apart', async () => {
+  await forAll([fc.array(change, { maxLength: 20 })], (changes) => {
     const entry = new KeyEntry('key', 'value', 0);
     const expected = { savedBy: 0, encodingHint: 'auto', expireAtMs: -1 };
     for (const one of changes) {

@@ -46,8 +46,8 @@ describe('Hasher', () => {
     });
   });
 
-  it('computes HalfSipHash-1-2 of the bytes', () => {
-    forAll([fc.uint8Array({ maxLength: 40 }), fc.integer(), fc.integer()], (bytes, k0, k1) => {
+  it('computes HalfSipHash-1-2 of the bytes', async () => {
+    await forAll([fc.uint8Array({ maxLength: 40 }), fc.integer(), fc.integer()], (bytes, k0, k1) => {
       const text = Buffer.from(bytes).toString('latin1');
       expect(halfSipHash(text, k0, k1)).toBe(reference(bytes, k0, k1, 1, 2) | 0);
     });

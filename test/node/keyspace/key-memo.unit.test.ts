@@ -4,9 +4,9 @@ import { fc, forAll } from '../../helpers/data/for-all.ts';
 
 const lengthAndEnd = (key: string): number => key.length * 1000 + (key.charCodeAt(key.length - 1) || 0);
 
-it('KeyMemo returns the number of every key, precomputed or not', () => {
+it('KeyMemo returns the number of every key, precomputed or not', async () => {
   const keys = fc.array(fc.constantFrom('', 'a', 'b', 'ab', 'ba', 'abc'), { maxLength: 8 });
-  forAll([fc.array(fc.record({ foreseen: keys, asked: keys }))], (rounds) => {
+  await forAll([fc.array(fc.record({ foreseen: keys, asked: keys }))], (rounds) => {
     const memo = new KeyMemo(lengthAndEnd);
     for (const { foreseen, asked } of rounds) {
       expect(memo.precompute(foreseen)).toEqual(foreseen.map(lengthAndEnd));

@@ -6,7 +6,7 @@ import { typeOf } from '../../../src/node/keyspace/types/types.ts';
 import type { Value } from '../../../src/node/keyspace/value.ts';
 import { type RunningNode, startNode } from '../../../src/node/node.ts';
 import { RawConnection } from '../../helpers/clients/raw-connection.ts';
-import { fc, forAllAsync } from '../../helpers/data/for-all.ts';
+import { fc, forAll } from '../../helpers/data/for-all.ts';
 import { tempDir } from '../../helpers/data/temp-dirs.ts';
 import { until } from '../../helpers/servers/servers.ts';
 
@@ -174,7 +174,7 @@ describe('memory of keys', () => {
   });
 
   it('is correct after any sequence of commands', async () => {
-    await forAllAsync([anyCommands], { numRuns: 120 }, async (commands) => {
+    await forAll([anyCommands], { numRuns: 120 }, async (commands) => {
       await client.pipeline([['FLUSHALL'], ...commands]);
       for (const database of node.parts.databases) expect(database.memoryBytes).toBe(recounted(database));
     });

@@ -109,8 +109,8 @@ function change(keyspace: ReturnType<typeof testKeyspace>, random: Random): void
 describe('a snapshot', () => {
   it.each([[false], [true]])(
     'contains the data set of its start, despite concurrent changes (slots: %s)',
-    (slotted) => {
-      forAll([fc.nat(), fc.nat(100), fc.nat(30)], { numRuns: 40 }, (seed, before, between) => {
+    async (slotted) => {
+      await forAll([fc.nat(), fc.nat(100), fc.nat(30)], { numRuns: 40 }, (seed, before, between) => {
         const random = seededRandom(seed);
         const keyspace = testKeyspace({ databases: slotted ? 1 : 3, slotted, seed });
         for (let i = 0; i < 150; i++)

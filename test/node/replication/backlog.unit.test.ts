@@ -7,12 +7,12 @@ const textFrom = (backlog: Backlog, offset: number): string =>
   Buffer.concat(backlog.from(offset)).toString('latin1');
 
 describe('Backlog', () => {
-  it('returns the stream from any available offset', () => {
+  it('returns the stream from any available offset', async () => {
     const pieces = fc.array(
       fc.tuple(fc.integer({ min: 0, max: 40_000 }), fc.boolean(), fc.option(fc.nat(100_000))),
       { maxLength: 30 },
     );
-    forAll(
+    await forAll(
       [pieces, fc.nat(2 ** 45), fc.integer({ min: 1, max: 200_000 })],
       { numRuns: 40 },
       (steps, start, capacity) => {
@@ -62,14 +62,14 @@ describe('Backlog', () => {
     expect(backlog.length).toBeLessThanOrEqual(16 * 1024);
   });
 
-  it('encodes commands as requests', () => {
+  it('encodes commands as requests', async () => {
     const word = fc.oneof(
       fc.string({ maxLength: 20, unit: 'binary-ascii' }),
       fc.uint8Array({ maxLength: 300 }).map((bytes) => Buffer.from(bytes).toString('latin1')),
       fc.constantFrom('', 'x'.repeat(9), 'x'.repeat(10), 'x'.repeat(99), 'x'.repeat(100), 'x'.repeat(20_000)),
     );
     const commands = fc.array(fc.array(word, { minLength: 1, maxLength: 130 }), { maxLength: 30 });
-    forAll([commands], { numRuns: 50 }, (all) => {
+    await forAll([commands], { numRuns: 50 }, (all) => {
       const backlog = new Backlog(0, 100 << 20);
       for (const argv of all) backlog.appendRequest(argv);
       expect(textFrom(backlog, 1)).toBe(all.map(request).join(''));

@@ -297,8 +297,8 @@ describe('MasterLink', () => {
     expect(effects.at(-1)).toContain('failed: Invalid replication stream from the master');
   });
 
-  it('survives random bytes at any stage', () => {
-    forAll(
+  it('survives random bytes at any stage', async () => {
+    await forAll(
       [fc.integer({ min: 0, max: 3 }), fc.array(fc.uint8Array({ maxLength: 40 }), { maxLength: 8 })],
       (stage, chunks) => {
         const { receive, effects } = stage === 0 ? linkWith() : atPsync({ cached: { id: ID, offset: 7 } });

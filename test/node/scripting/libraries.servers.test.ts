@@ -1,6 +1,6 @@
 import { describe, it } from 'vitest';
 import { type Command, itAnswersAlike, usePair } from '../../helpers/compat/compat.ts';
-import { fc, forAllAsync } from '../../helpers/data/for-all.ts';
+import { fc, forAll } from '../../helpers/data/for-all.ts';
 import { needs } from '../../helpers/servers/engines.ts';
 
 const SEED = 20260;
@@ -144,7 +144,7 @@ describe('Lua libraries compared with redis-server', needs('redis-server'), () =
 
   it('random values are encoded to the same bytes and decoded again', async () => {
     await pair().reset();
-    await forAllAsync([value], { seed: SEED, numRuns: 150 }, async (text) => {
+    await forAll([value], { seed: SEED, numRuns: 150 }, async (text) => {
       await pair().same(
         ['EVAL', `return cmsgpack.pack(${text})`, 0],
         ['EVAL', `return {pcall(cjson.encode, ${text})}`, 0],
@@ -156,7 +156,7 @@ describe('Lua libraries compared with redis-server', needs('redis-server'), () =
 
   it('random bytes are decoded to the same values', async () => {
     await pair().reset();
-    await forAllAsync([bytes], { seed: SEED, numRuns: 150 }, async (text) => {
+    await forAll([bytes], { seed: SEED, numRuns: 150 }, async (text) => {
       await pair().same(
         ['EVAL', 'return {pcall(cmsgpack.unpack, ARGV[1])}', 0, text],
         ['EVAL', 'return {pcall(cjson.decode, ARGV[1])}', 0, text],

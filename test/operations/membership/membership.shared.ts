@@ -33,7 +33,7 @@ export async function expectToStay(
   state: 'known' | 'away',
   others: readonly number[],
 ): Promise<void> {
-  for (const endMs = performance.now() + quietMs; performance.now() < endMs; ) {
+  for (const endMs = performance.now() + quietMs; performance.now() < endMs;) {
     for (const index of others) expect(await knows(live, index, name)).toBe(state === 'known');
     await new Promise((resolve) => setTimeout(resolve, 100));
   }

@@ -47,9 +47,9 @@ const beside = (topology: Topology, member: Member, options = {}): Topology =>
   mergeViews(topology.seed, [...viewsOf(topology), viewOf(member.number, [member], options)]);
 
 describe('filledUp', () => {
-  it('distributes the whole amount, and gives nothing to those above the level', () => {
+  it('distributes the whole amount, and gives nothing to those above the level', async () => {
     const counts = fc.array(fc.nat(5000), { minLength: 1, maxLength: 20 });
-    forAll([counts, fc.nat(16_384)], (before, amount) => {
+    await forAll([counts, fc.nat(16_384)], (before, amount) => {
       const given = filledUp(before, amount);
       const after = before.map((count, index) => count + (given[index] ?? 0));
       expect(given.reduce((sum, count) => sum + count, 0)).toBe(amount);

@@ -199,8 +199,8 @@ function expectSound(
 describe('For random clusters', () => {
   const seed = 20_251_120;
 
-  it('slots reach their shares with the fewest moves and few ranges', () => {
-    forAll(
+  it('slots reach their shares with the fewest moves and few ranges', async () => {
+    await forAll(
       [clusters],
       { seed, numRuns: sampleOf(60) },
       ({ members, weights, threshold, useEmptyMasters }) => {
@@ -256,13 +256,13 @@ describe('For random clusters', () => {
     expect(Math.abs(first - third)).toBeLessThan(350);
   });
 
-  it('keys come within the threshold if slots are light, and otherwise no master gets fuller than the fullest was', () => {
+  it('keys come within the threshold if slots are light, and otherwise no master gets fuller than the fullest was', async () => {
     const loads = fc.record({
       lightest: fc.integer({ min: 0, max: 3 }),
       step: fc.integer({ min: 1, max: 97 }),
       heavy: fc.uniqueArray(fc.integer({ min: 0, max: SLOT_COUNT - 1 }), { maxLength: 3 }),
     });
-    forAll(
+    await forAll(
       [clusters, loads],
       { seed, numRuns: sampleOf(60) },
       ({ members, weights, useEmptyMasters }, { lightest, step, heavy }) => {

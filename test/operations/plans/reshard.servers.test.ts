@@ -8,7 +8,7 @@ import { clusterOf, idOf } from '../../helpers/fakes/views.ts';
 import { request } from './reshard.shared.ts';
 
 describe('planReshard', () => {
-  it('moves only slots of the sources, each once, and as many as requested or as they have', () => {
+  it('moves only slots of the sources, each once, and as many as requested or as they have', async () => {
     const cluster = fc
       .array(fc.integer({ min: 0, max: 16383 }), { minLength: 2, maxLength: 9 })
       .map((cuts) => [...new Set([0, ...cuts])].sort((a, b) => a - b))
@@ -19,7 +19,7 @@ describe('planReshard', () => {
           slots: `${first}-${(cuts[index + 1] ?? 16384) - 1}`,
         })),
       );
-    forAll([cluster, fc.integer({ min: 1, max: 16384 })], { numRuns: 60 }, (members, slots) => {
+    await forAll([cluster, fc.integer({ min: 1, max: 16384 })], { numRuns: 60 }, (members, slots) => {
       const topology = clusterOf(members);
       const plan = planReshard(topology, request(1, slots));
       const seen = new SlotSet();

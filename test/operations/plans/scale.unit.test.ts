@@ -53,9 +53,9 @@ function withDead(members: readonly Member[], dead: readonly number[]): Topology
 }
 
 describe('the plan of trib scale', () => {
-  it('gives new masters their share, keeps the proportions and roles of the others, and moves a slot once', () => {
+  it('gives new masters their share, keeps the proportions and roles of the others, and moves a slot once', async () => {
     const weights = fc.array(fc.integer({ min: 1, max: 9 }), { minLength: 3, maxLength: 10 });
-    forAll(
+    await forAll(
       [weights, fc.nat(4), fc.nat(4), fc.boolean()],
       {
         numRuns: 30,
@@ -112,7 +112,7 @@ describe('the plan of trib scale', () => {
     );
   });
 
-  it('puts no replica on the host of its master if any grouping allows that, and otherwise says so', () => {
+  it('puts no replica on the host of its master if any grouping allows that, and otherwise says so', async () => {
     const canSeparate = (hosts: readonly number[], size: number): boolean =>
       hosts.length === 0 || hosts.some((host, at) => canFill(hosts.toSpliced(at, 1), host, size - 1, size));
     const canFill = (hosts: readonly number[], master: number, left: number, size: number): boolean =>
@@ -124,7 +124,7 @@ describe('the plan of trib scale', () => {
           );
     const cluster = clusterOf(threeAndThree);
     const all = fc.array(fc.constantFrom(1, 1, 1, 2, 3), { minLength: 9, maxLength: 9 });
-    forAll(
+    await forAll(
       [all, fc.constantFrom(1, 2, 3), fc.constantFrom(1, 2)],
       { numRuns: 60 },
       (some, count, replicas) => {

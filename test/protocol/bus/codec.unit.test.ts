@@ -71,8 +71,8 @@ function isForeign(kind: MessageBody): kind is ForeignBody {
 }
 
 describe('bus messages', () => {
-  it('decode to what was encoded', () => {
-    forAll([header, body], (someHeader, someBody) => {
+  it('decode to what was encoded', async () => {
+    await forAll([header, body], (someHeader, someBody) => {
       const message = decodeMessage(encodeMessage(someHeader, someBody));
       expect(message).toEqual({ header: someHeader, body: someBody });
     });
@@ -129,30 +129,33 @@ describe('bus messages', () => {
 });
 
 describe('malformed packets', () => {
-  it('of random bytes throw a BytesError', () => {
-    forAll([fc.uint8Array({ maxLength: 4000 })], (bytes) => {
+  it('of random bytes throw a BytesError', async () => {
+    await forAll([fc.uint8Array({ maxLength: 4000 })], (bytes) => {
       expect(() => decodeMessage(Buffer.from(bytes))).toThrow(BytesError);
     });
   });
 
-  it.each([...recordedPackets.keys()])('throw a BytesError if they are truncated or too long: %s', (name) => {
-    forAll([fc.nat(recorded(name).length - 1), fc.boolean()], (length, consistent) => {
-      const packet = recorded(name).subarray(0, length);
-      if (consistent && length >= 8) packet.writeUInt32BE(length, 4);
-      expect(() => decodeMessage(packet)).toThrow(BytesError);
-    });
-    const longer = Buffer.concat([recorded(name), Buffer.alloc(8)]);
-    expect(() => decodeMessage(longer)).toThrow(BytesError);
-    longer.writeUInt32BE(longer.length, 4);
-    expect(() => decodeMessage(longer)).toThrow(BytesError);
-  });
+  it.each([...recordedPackets.keys()])(
+    'throw a BytesError if they are truncated or too long: %s',
+    async (name) => {
+      await forAll([fc.nat(recorded(name).length - 1), fc.boolean()], (length, consistent) => {
+        const packet = recorded(name).subarray(0, length);
+        if (consistent && length >= 8) packet.writeUInt32BE(length, 4);
+        expect(() => decodeMessage(packet)).toThrow(BytesError);
+      });
+      const longer = Buffer.concat([recorded(name), Buffer.alloc(8)]);
+      expect(() => decodeMessage(longer)).toThrow(BytesError);
+      longer.writeUInt32BE(longer.length, 4);
+      expect(() => decodeMessage(longer)).toThrow(BytesError);
+    },
+  );
 
-  it('with changed bytes throw a BytesError, or decode to a message that can be encoded', () => {
+  it('with changed bytes throw a BytesError, or decode to a message that can be encoded', async () => {
     const flips = fc.array(fc.record({ offset: fc.nat(5000), value: fc.nat(255) }), {
       minLength: 1,
       maxLength: 6,
     });
-    forAll([fc.constantFrom(...recordedPackets.keys()), flips], { numRuns: 2000 }, (name, changes) => {
+    await forAll([fc.constantFrom(...recordedPackets.keys()), flips], { numRuns: 2000 }, (name, changes) => {
       const packet = recorded(name);
       for (const { offset, value } of changes) packet[offset % packet.length] = value;
       try {

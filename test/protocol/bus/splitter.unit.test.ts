@@ -8,8 +8,8 @@ const all = [...recordedPackets.values()];
 const stream = Buffer.concat(all);
 
 describe('PacketSplitter', () => {
-  it('splits a stream of packets that arrives in any chunks', () => {
-    forAll([fc.array(fc.nat(stream.length), { maxLength: 40 })], { numRuns: 50 }, (cuts) => {
+  it('splits a stream of packets that arrives in any chunks', async () => {
+    await forAll([fc.array(fc.nat(stream.length), { maxLength: 40 })], { numRuns: 50 }, (cuts) => {
       const splitter = new PacketSplitter();
       const edges = [0, ...cuts.sort((a, b) => a - b), stream.length];
       const packets = edges

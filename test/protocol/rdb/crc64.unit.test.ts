@@ -19,8 +19,8 @@ describe('CRC64', () => {
     expect(sumOf(new Crc64().update(Buffer.from('123456789')))).toBe(0xe9c6d914c4b8d9can);
   });
 
-  it('equals a bitwise calculation, for any chunks', () => {
-    forAll([fc.uint8Array({ maxLength: 200 }), fc.nat(200), fc.nat(200)], (bytes, a, b) => {
+  it('equals a bitwise calculation, for any chunks', async () => {
+    await forAll([fc.uint8Array({ maxLength: 200 }), fc.nat(200), fc.nat(200)], (bytes, a, b) => {
       const [first, second] = [Math.min(a, b, bytes.length), Math.min(Math.max(a, b), bytes.length)];
       const crc = new Crc64().update(bytes, 0, first).update(bytes, first, second).update(bytes, second);
       expect(sumOf(crc)).toBe(slowCrc64(bytes));

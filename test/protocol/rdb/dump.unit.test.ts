@@ -28,10 +28,10 @@ describe('DUMP payloads', () => {
     expect(dump(Buffer.from(value, 'latin1')).toString('base64')).toBe(payload);
   });
 
-  it('decode to what was encoded, compressed or not', () => {
+  it('decode to what was encoded, compressed or not', async () => {
     const text = fc.uint8Array({ maxLength: 300 }).map((bytes) => Buffer.from(bytes).toString('latin1'));
     const number = fc.integer().map(String);
-    forAll([fc.oneof(text, number, fc.string({ maxLength: 30 })), fc.boolean()], (value, compress) => {
+    await forAll([fc.oneof(text, number, fc.string({ maxLength: 30 })), fc.boolean()], (value, compress) => {
       const latin1 = Buffer.from(value).toString('latin1');
       const payload = dump(latin1, compress);
       expect(isDumpIntact(payload)).toBe(true);
@@ -68,8 +68,8 @@ describe('DUMP payloads', () => {
     }
   });
 
-  it('with a random body and a valid footer decode or throw a BytesError', () => {
-    forAll([fc.uint8Array({ minLength: 0, maxLength: 40 })], (body) => {
+  it('with a random body and a valid footer decode or throw a BytesError', async () => {
+    await forAll([fc.uint8Array({ minLength: 0, maxLength: 40 })], (body) => {
       try {
         expect(readDump(withFooter(body))).not.toBeUndefined();
       } catch (error) {

@@ -113,10 +113,10 @@ describe('RdbReader', () => {
     for (const chunkBytes of [bytes.length, 1]) expect(() => read(bytes, chunkBytes)).toThrow('is malformed');
   });
 
-  it('reads what RdbWriter wrote', () => {
+  it('reads what RdbWriter wrote', async () => {
     const text = fc.uint8Array({ maxLength: 120 }).map((bytes) => Buffer.from(bytes).toString('latin1'));
     const expire = fc.oneof(fc.constant(-1), fc.integer({ min: 0, max: 2 ** 45 }));
-    forAll(
+    await forAll(
       [
         fc.array(fc.tuple(text, text, expire), { maxLength: 20 }),
         fc.boolean(),
@@ -217,8 +217,8 @@ describe('RdbReader', () => {
     expect(accepted).toBeGreaterThan(0);
   });
 
-  it('throws only RdbError for random data', () => {
-    forAll(
+  it('throws only RdbError for random data', async () => {
+    await forAll(
       [fc.uint8Array({ maxLength: 80 }), fc.integer({ min: 1, max: 20 })],
       { numRuns: 500 },
       (body, chunkBytes) => {

@@ -29,8 +29,8 @@ const repetitive = fc
   );
 
 describe('LZF', () => {
-  it('decompresses what it compressed', () => {
-    forAll([fc.oneof(repetitive, fc.uint8Array({ minLength: 5, maxLength: 400 }))], (input) => {
+  it('decompresses what it compressed', async () => {
+    await forAll([fc.oneof(repetitive, fc.uint8Array({ minLength: 5, maxLength: 400 }))], (input) => {
       const compressed = compress(input);
       if (compressed === undefined) return;
       expect(compressed.length).toBeLessThanOrEqual(input.length - 4);
@@ -67,8 +67,8 @@ describe('LZF', () => {
     expect(() => decompress(Buffer.from([0x20, 0x00]), 3)).toThrow(BytesError);
   });
 
-  it('throws only BytesError for random data', () => {
-    forAll([fc.uint8Array({ maxLength: 60 }), fc.nat(600)], (bytes, length) => {
+  it('throws only BytesError for random data', async () => {
+    await forAll([fc.uint8Array({ maxLength: 60 }), fc.nat(600)], (bytes, length) => {
       try {
         decompress(bytes, length);
       } catch (error) {

@@ -93,8 +93,8 @@ const layouts: readonly (readonly [number, fc.Arbitrary<Part>])[] = [
 ];
 
 describe('raw RDB values', () => {
-  it.each(layouts)('of type %i are skipped up to their end', (type, part) => {
-    forAll([part, fc.nat()], { seed, numRuns: 60 }, (write, cutSeed) => {
+  it.each(layouts)('of type %i are skipped up to their end', async (type, part) => {
+    await forAll([part, fc.nat()], { seed, numRuns: 60 }, (write, cutSeed) => {
       const writer = new ByteWriter();
       write(writer);
       const body = Buffer.from(writer.bytes());
@@ -106,8 +106,8 @@ describe('raw RDB values', () => {
     });
   });
 
-  it.each(layouts)('of type %i are skipped in parts, without going back', (type, part) => {
-    forAll(
+  it.each(layouts)('of type %i are skipped in parts, without going back', async (type, part) => {
+    await forAll(
       [part, fc.array(fc.integer({ min: 1, max: 50 }), { minLength: 1 })],
       { seed, numRuns: 25 },
       (write, steps) => {

@@ -52,23 +52,26 @@ describe('RequestParser', () => {
     expect(parse(bytes(text), everyByte(bytes(text))).requests).toEqual(requests);
   });
 
-  it('parses what request() encoded, in any chunks', () => {
-    forAll([fc.array(args, { maxLength: 5 }), fc.infiniteStream(fc.nat())], (requests, numbers) => {
-      const input = bytes(requests.map(request).join(''));
-      const cuts: number[] = [];
-      for (const number of numbers) {
-        const next = (cuts.at(-1) ?? 0) + 1 + (number % 50);
-        if (next >= input.length) break;
-        cuts.push(next);
-      }
-      const { requests: read, parser } = parse(input, cuts);
-      expect(read).toEqual(requests);
-      expect(parser.consumedBytes).toBe(input.length);
-      expect(parser.pendingBytes).toBe(0);
-    });
+  it('parses what request() encoded, in any chunks', async () => {
+    await forAll(
+      [fc.array(args, { maxLength: 5 }), fc.array(fc.nat(), { size: 'large' })],
+      (requests, numbers) => {
+        const input = bytes(requests.map(request).join(''));
+        const cuts: number[] = [];
+        for (const number of numbers) {
+          const next = (cuts.at(-1) ?? 0) + 1 + (number % 50);
+          if (next >= input.length) break;
+          cuts.push(next);
+        }
+        const { requests: read, parser } = parse(input, cuts);
+        expect(read).toEqual(requests);
+        expect(parser.consumedBytes).toBe(input.length);
+        expect(parser.pendingBytes).toBe(0);
+      },
+    );
   });
 
-  it('behaves the same with and without reading ahead', () => {
+  it('behaves the same with and without reading ahead', async () => {
     type Step = 'keep' | 'log in' | 'log out' | { feed: number } | { take: number };
     const step: fc.Arbitrary<Step> = fc.oneof(
       fc.record({ take: fc.integer({ min: 1, max: 20 }) }),
@@ -92,14 +95,17 @@ describe('RequestParser', () => {
         return { read, consumedBytes, pendingBytes, bufferedBytes, fedBytes, error };
       });
     };
-    forAll([fc.array(args, { maxLength: 40 }), fc.array(step, { maxLength: 40 })], (requests, steps) => {
-      const input = bytes(requests.map(request).join(''));
-      const all = [...steps, { feed: input.length }, { take: 41 }];
-      const ahead: (readonly string[])[] = [];
-      const reading = new RequestParser(undefined, (read) => ahead.push(...read));
-      expect(trace(reading, input, all)).toEqual(trace(new RequestParser(), input, all));
-      for (const read of ahead) expect(requests).toContainEqual(read);
-    });
+    await forAll(
+      [fc.array(args, { maxLength: 40 }), fc.array(step, { maxLength: 40 })],
+      (requests, steps) => {
+        const input = bytes(requests.map(request).join(''));
+        const all = [...steps, { feed: input.length }, { take: 41 }];
+        const ahead: (readonly string[])[] = [];
+        const reading = new RequestParser(undefined, (read) => ahead.push(...read));
+        expect(trace(reading, input, all)).toEqual(trace(new RequestParser(), input, all));
+        for (const read of ahead) expect(requests).toContainEqual(read);
+      },
+    );
   });
 
   it('reports requests that arrived together before it returns the first', () => {
@@ -118,8 +124,8 @@ describe('RequestParser', () => {
     expect(batches.length).toBe(2);
   });
 
-  it('parses input that arrives byte by byte', () => {
-    forAll([fc.array(args, { maxLength: 3 })], { numRuns: 30 }, (requests) => {
+  it('parses input that arrives byte by byte', async () => {
+    await forAll([fc.array(args, { maxLength: 3 })], { numRuns: 30 }, (requests) => {
       const input = bytes(requests.map(request).join(''));
       expect(parse(input, everyByte(input)).requests).toEqual(requests);
     });
@@ -216,9 +222,9 @@ describe('RequestParser', () => {
     expect(parser.pendingSample(2)).toBe('ab');
   });
 
-  it('parses corrupt requests the same in any chunks', () => {
+  it('parses corrupt requests the same in any chunks', async () => {
     const damage = fc.record({ at: fc.nat(), value: fc.nat(255), cut: fc.nat(), cuts: fc.boolean() });
-    forAll(
+    await forAll(
       [fc.array(args, { minLength: 1, maxLength: 4 }), damage],
       { numRuns: 500 },
       (requests, { at, value, cut, cuts }) => {
@@ -234,8 +240,8 @@ describe('RequestParser', () => {
     );
   });
 
-  it('parses random bytes the same in any chunks', () => {
-    forAll([fc.uint8Array({ maxLength: 300 })], { numRuns: 500 }, (array) => {
+  it('parses random bytes the same in any chunks', async () => {
+    await forAll([fc.uint8Array({ maxLength: 300 })], { numRuns: 500 }, (array) => {
       const input = Buffer.from(array);
       const whole = parse(input);
       const pieces = parse(input, everyByte(input));

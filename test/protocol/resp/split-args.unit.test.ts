@@ -28,9 +28,9 @@ describe('splitArgs', () => {
     expect(splitArgs(line)).toBeUndefined();
   });
 
-  it('splits what quote() wrote, for any bytes', () => {
+  it('splits what quote() wrote, for any bytes', async () => {
     const bytes = fc.uint8Array({ maxLength: 40 }).map((array) => Buffer.from(array).toString('latin1'));
-    forAll([fc.array(bytes, { maxLength: 5 })], (args) => {
+    await forAll([fc.array(bytes, { maxLength: 5 })], (args) => {
       expect(splitArgs(args.map(quote).join(' '))).toEqual(args);
     });
   });

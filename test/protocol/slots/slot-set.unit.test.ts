@@ -5,8 +5,8 @@ import { fc, forAll } from '../../helpers/data/for-all.ts';
 const slots = fc.array(fc.integer({ min: 0, max: 16383 }), { maxLength: 200 });
 
 describe('SlotSet', () => {
-  it('behaves like a Set of numbers', () => {
-    forAll([slots, slots], (added, removed) => {
+  it('behaves like a Set of numbers', async () => {
+    await forAll([slots, slots], (added, removed) => {
       const model = new Set<number>();
       const set = new SlotSet();
       for (const slot of added) {
@@ -19,8 +19,8 @@ describe('SlotSet', () => {
     });
   });
 
-  it('can be restored from its bitmap and ranges', () => {
-    forAll([slots], (members) => {
+  it('can be restored from its bitmap and ranges', async () => {
+    await forAll([slots], (members) => {
       const set = new SlotSet(members);
       expect(SlotSet.fromBitmap(set.bitmap).equals(set)).toBe(true);
       expect(SlotSet.fromRanges(set.ranges()).equals(set)).toBe(true);

@@ -27,8 +27,8 @@ describe('floating-point numbers', () => {
     expect(formatDouble(value)).toBe(text);
   });
 
-  it('are parsed back to the same number', () => {
-    forAll([fc.double({ noNaN: true })], (value) => {
+  it('are parsed back to the same number', async () => {
+    await forAll([fc.double({ noNaN: true })], (value) => {
       expect(parseDouble(formatDouble(value))).toBe(value);
       expect(parseDouble(formatScore(value))).toBe(value);
     });

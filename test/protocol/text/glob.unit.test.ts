@@ -49,12 +49,12 @@ describe('globMatches', () => {
     expect(globMatches('\xc0', '\xe0', true)).toBe(false);
   });
 
-  it('matches like the equivalent regular expression', () => {
+  it('matches like the equivalent regular expression', async () => {
     const pattern = fc.array(fc.constantFrom('*', '?', 'a', 'b', '[ab]', '[^a]', '\\*', '\\?'), {
       maxLength: 8,
     });
     const text = fc.string({ unit: fc.constantFrom('a', 'b', 'c', '*', '?'), minLength: 1, maxLength: 10 });
-    forAll([pattern, text], { numRuns: 500 }, (parts, subject) => {
+    await forAll([pattern, text], { numRuns: 500 }, (parts, subject) => {
       const regex = parts.map((part) => (part === '*' ? '.*' : part === '?' ? '.' : part)).join('');
       expect(globMatches(parts.join(''), subject)).toBe(new RegExp(`^${regex}$`, 's').test(subject));
     });

@@ -50,8 +50,8 @@ const common = (lines: readonly NodeLine[]): unknown =>
   }));
 
 describe('the replies of many nodes', () => {
-  it('are parsed like single ones, except for ping times', () => {
-    forAll([fc.array(reply, { minLength: 1, maxLength: 6 })], (replies) => {
+  it('are parsed like single ones, except for ping times', async () => {
+    await forAll([fc.array(reply, { minLength: 1, maxLength: 6 })], (replies) => {
       const parser = new NodesParser();
       const parsed = replies.map((lines) => parser.parse(Buffer.from(textOf(lines))));
       for (const [index, { lines, kind }] of parsed.entries()) {

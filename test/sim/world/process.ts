@@ -41,7 +41,7 @@ export class SimProcess implements Owner {
       stderr: this.#pipe('stderr'),
       exit: (code = this.process.exitCode) => this.#end(Number(code ?? 0)),
       // No process may change the flags of the V8 that all share.
-      getBuiltinModule: undefined,
+      getBuiltinModule: () => ({ setFlagsFromString() {} }),
       cpuUsage: () => ({ user: 0, system: 0 }),
       memoryUsage: Object.assign(() => memory, { rss: () => memory.rss }),
     };

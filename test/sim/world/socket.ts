@@ -82,7 +82,7 @@ export class SimSocket extends Duplex {
     // The caller may use its buffer again.
     const bytes = Buffer.from(chunk.subarray(0, windowBytes));
     this.#unreadBytes += bytes.length;
-    for (let start = 0; start < bytes.length; ) {
+    for (let start = 0; start < bytes.length;) {
       const packet = bytes.subarray(start, start + this.#route.packetBytes(bytes.length - start));
       start += packet.length;
       this.#send((peer) => peer.#receive(packet));

@@ -109,7 +109,10 @@ function replaceFigures(replace: Replace): () => void {
   replace(v8, { getHeapStatistics: () => heap });
   replace(os, { totalmem: () => 2 ** 34, release: () => '6.1', hostname: () => 'simulated' });
   replace(performance, { eventLoopUtilization: () => ({ active: 0, idle: 0, utilization: 0 }) });
-  Object.defineProperty(performance, 'nodeTiming', { value: {}, configurable: true });
+  Object.defineProperty(performance, 'nodeTiming', {
+    value: { uvMetricsInfo: { loopCount: 0 } },
+    configurable: true,
+  });
   return () => Reflect.deleteProperty(performance, 'nodeTiming');
 }
 

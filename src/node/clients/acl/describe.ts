@@ -63,7 +63,7 @@ function deriveRules(rights: CommandRights): string {
   described.setAll(!additive);
   const rules = [additive ? '-@all' : '+@all'];
   const rest = rights.copy();
-  for (const applied = new Set<AclCategory>(); ; ) {
+  for (const applied = new Set<AclCategory>(); ;) {
     const category = closestCategory(rest, additive, applied);
     if (category === undefined) break;
     applied.add(category);

@@ -115,7 +115,7 @@ export function parseFilters(context: Context, argv: readonly string[]): ClientF
   // The last one of repeated filters counts.
   const tests = new Map<string, ClientTest>();
   let skipsCaller: boolean | undefined;
-  for (let at = 2; at < argv.length; ) {
+  for (let at = 2; at < argv.length;) {
     const option = (argv[at] as string).toLowerCase();
     const value = argv[at + 1];
     if (value === undefined) return SYNTAX_ERROR;

@@ -136,7 +136,7 @@ function writeWhole(disk: ConfDisk, path: string, text: string, synced: boolean)
   const bytes = Buffer.from(text, 'latin1');
   const file = disk.open(path);
   try {
-    for (let at = 0; at < bytes.length; ) at += disk.write(file, bytes.subarray(at));
+    for (let at = 0; at < bytes.length;) at += disk.write(file, bytes.subarray(at));
     if (synced) disk.sync(file);
   } finally {
     disk.close(file);

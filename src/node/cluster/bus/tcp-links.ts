@@ -144,7 +144,7 @@ export class TcpLinks {
     this.#sockets.add(socket);
     socket.setNoDelay(true);
     socket.setKeepAlive(true, this.#options.nodeTimeoutMs() * 2);
-    socket.on('data', (chunk) => {
+    socket.on('data', (chunk: Buffer) => {
       if (!this.#read(splitter, chunk, link)) socket.destroy();
     });
     socket.once('close', () => {

@@ -75,7 +75,7 @@ const migrateSlots: ClusterHandler = (cluster, _context, argv) => {
   const { atomic, machine } = cluster;
   const { state } = machine.core;
   const wanted: { readonly parsed: Ranges; readonly target: ClusterNode }[] = [];
-  for (let at = 2; at < argv.length; ) {
+  for (let at = 2; at < argv.length;) {
     if (keyword(argv[at]) !== 'slotsrange') return SYNTAX_ERROR;
     const parsed = parseRanges(state, argv, at + 1);
     if (typeof parsed === 'string') return parsed;

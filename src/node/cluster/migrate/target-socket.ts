@@ -72,7 +72,7 @@ export class TargetSocket {
       this.#connected = undefined;
       connected?.(undefined);
     });
-    this.#socket.on('data', (chunk) => this.#receive(chunk));
+    this.#socket.on('data', (chunk: Buffer) => this.#receive(chunk));
     this.#socket.on('error', (reason: NodeJS.ErrnoException) => {
       if (reason.syscall === 'getaddrinfo') this.#fail({ phase: 'connecting', timedOut: false });
       else this.close();

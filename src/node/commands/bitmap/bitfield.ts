@@ -40,7 +40,7 @@ function parseFieldType(text: string): { signed: boolean; width: number } | unde
 function parseOperations(context: Context, argv: readonly string[]): FieldOperation[] | string {
   const operations: FieldOperation[] = [];
   let overflow: Overflow = 'WRAP';
-  for (let i = 2; i < argv.length; ) {
+  for (let i = 2; i < argv.length;) {
     const name = (argv[i] as string).toUpperCase();
     const rest = argv.length - i - 1;
     if (name === 'OVERFLOW' && rest >= 1) {

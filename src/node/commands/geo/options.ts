@@ -232,7 +232,7 @@ export function parseSearch(
   const reader = new Reader(context, argv, form, set);
   const first = reader.fixed();
   if (typeof first === 'string') return first;
-  for (let at = first; at < argv.length; ) {
+  for (let at = first; at < argv.length;) {
     const taken = reader.option(at);
     if (typeof taken === 'string') return taken;
     at += taken;

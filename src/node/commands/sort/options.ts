@@ -48,7 +48,7 @@ export function parseSortOptions(
     gets: [],
     store: undefined,
   };
-  for (let at = 2; at < argv.length; ) {
+  for (let at = 2; at < argv.length;) {
     const taken = takeOption(options, argv, at, check, readonly);
     if (typeof taken === 'string') return taken;
     at += taken;

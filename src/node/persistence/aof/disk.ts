@@ -102,5 +102,5 @@ export const systemDisk: Disk = {
 
 /** Writes all bytes, or throws the system's error. */
 export function writeAll(disk: Disk, file: number, bytes: Uint8Array): void {
-  for (let at = 0; at < bytes.length; ) at += disk.write(file, bytes.subarray(at));
+  for (let at = 0; at < bytes.length;) at += disk.write(file, bytes.subarray(at));
 }

@@ -70,7 +70,7 @@ export function parseManifest(text: string): Manifest {
   if (text === '') throw new ManifestError('Found an empty AOF manifest');
   let manifest = emptyManifest;
   let number = 0;
-  for (let at = 0; at < text.length; ) {
+  for (let at = 0; at < text.length;) {
     const newline = text.indexOf('\n', at);
     const end = Math.min(newline < 0 ? text.length : newline + 1, at + MAX_LINE_CHARS);
     const raw = text.slice(at, end);

@@ -48,7 +48,7 @@ export class ThreadLink {
     port1.on('message', onMessage);
     const workerData: ThreadTask = { ...task, port: port2, signal };
     this.#worker = new Worker(programPath(), { workerData, transferList: [port2] });
-    this.#worker.on('error', (reason) => this.#fail(reason.message));
+    this.#worker.on('error', (reason: Error) => this.#fail(reason.message));
     this.#worker.on('exit', () => {
       // Node can report the exit before the last messages, which have the result.
       for (let last = receiveMessageOnPort(port1); last !== undefined; last = receiveMessageOnPort(port1))

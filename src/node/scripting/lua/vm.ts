@@ -218,7 +218,7 @@ export class LuaVm {
 
   /** Raises "bad argument #n to 'f' (text)". */
   argumentError(L: LuaThread, argument: number, text: string): never {
-    const address = this.api.stackAlloc(text.length + 1);
+    const address = this.api._emscripten_stack_alloc(text.length + 1);
     this.bytes.latin1Write(`${text}\0`, address);
     this.api.luaL_argerror(L, argument, address);
     throw new Error('luaL_argerror returned');

@@ -37,9 +37,9 @@ export interface LuaApi {
   readonly __indirect_function_table: WebAssembly.Table;
   __wasm_call_ctors(): void;
   emscripten_stack_init(): void;
-  stackSave(): number;
-  stackRestore(at: number): void;
-  stackAlloc(bytes: number): number;
+  emscripten_stack_get_current(): number;
+  _emscripten_stack_restore(at: number): void;
+  _emscripten_stack_alloc(bytes: number): number;
   setThrew(threw: number, value: number): void;
   malloc(bytes: number): number;
   free(address: number): void;
@@ -133,17 +133,14 @@ export function instantiateLua(module: WebAssembly.Module, maxBytes: number): Lu
     },
     invoke_vii(fn: number, a: number, b: number) {
       const lua = api();
-      const stack = lua.stackSave();
+      const stack = lua.emscripten_stack_get_current();
       try {
         lua.__indirect_function_table.get(fn)(a, b);
       } catch (thrown) {
-        lua.stackRestore(stack);
+        lua._emscripten_stack_restore(stack);
         if (thrown !== LONGJMP) throw thrown;
         lua.setThrew(1, 0);
       }
-    },
-    emscripten_memcpy_js(target: number, source: number, bytes: number) {
-      new Uint8Array(api().memory.buffer).copyWithin(target, source, source + bytes);
     },
     emscripten_resize_heap(wantedBytes: number) {
       const { memory } = api();

@@ -51,7 +51,7 @@ export class MonitorCounts {
 
   add(chunk: Buffer): void {
     this.#bytes += chunk.length;
-    for (let at = 0; at < chunk.length; ) {
+    for (let at = 0; at < chunk.length;) {
       const found = chunk.indexOf(10, at);
       const end = found < 0 ? chunk.length : found;
       this.#head += chunk.latin1Slice(at, Math.min(end, at + Math.max(0, headLength - this.#head.length)));

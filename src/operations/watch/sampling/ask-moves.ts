@@ -11,7 +11,6 @@ import {
   viewsOf,
 } from '../../../cluster/model/topology.ts';
 import { eachOnce } from '../../../cluster/slots/migrations.ts';
-import { getOrAdd } from '../../../core/collections.ts';
 import { versionFrom } from '../../../protocol/text/server-replies.ts';
 import { fetchNodes } from '../../../survey/cluster-nodes.ts';
 import { withHumanNames } from '../../../survey/human-names.ts';
@@ -38,7 +37,7 @@ export async function refresh(
 /** Open slots as reported by both ends, with the keys left on the source; omitted if the source does not answer. */
 export async function askOpenSlots(pool: ClientPool, topology: Topology): Promise<OpenSlotKeys[]> {
   const bySource = new Map<string, Map<number, string>>();
-  const openOn = (sourceId: string) => getOrAdd(bySource, sourceId, () => new Map());
+  const openOn = (sourceId: string) => bySource.getOrInsertComputed(sourceId, () => new Map());
   for (const node of mastersOf(topology)) {
     for (const { slot, nodeId } of node.importing) openOn(nodeId).set(slot, node.id);
     for (const { slot, nodeId } of node.migrating) openOn(node.id).set(slot, nodeId);

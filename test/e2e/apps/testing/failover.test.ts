@@ -1,6 +1,6 @@
 /** Failovers in the tests of an application, with each client library. */
 import { Cluster } from 'ioredis';
-import { Cluster as Cluster6 } from 'ioredis6';
+import { Cluster as Cluster5 } from 'ioredis5';
 import { createCluster } from 'redis';
 import { expect } from 'vitest';
 import { clusterTest } from '../../../../src/testing/vitest.ts';
@@ -8,8 +8,8 @@ import { clusterTest } from '../../../../src/testing/vitest.ts';
 const test = clusterTest({ replicas: 1, clock: 'manual' });
 
 for (const [name, Client] of [
-  ['ioredis 5', Cluster],
-  ['ioredis 6', Cluster6],
+  ['ioredis 5', Cluster5],
+  ['ioredis 6', Cluster],
 ] as const)
   test(`${name} finds the new master after a failover`, async ({ cluster }) => {
     const redis = new Client(cluster.addresses);

@@ -42,7 +42,7 @@ export const localScenes: Scenes = {
         files: { 'first.ts': 'ts 1', 'failover.test.ts': 'ts 2', 'sentinel.ts': 'ts 3' },
         run: [
           'mkdir node_modules && ln -s "$PROJECT" node_modules/trib && ln -s "$PROJECT"/node_modules/{ioredis,vitest} node_modules',
-          'esbuild first.ts --target=node20 --outfile=first.mjs && test "$(node first.mjs)" = Ada',
+          'esbuild first.ts --target=node26 --outfile=first.mjs && test "$(node first.mjs)" = Ada',
         ],
       },
       'ts 2': { run: ['vitest run --root . failover.test.ts'] },

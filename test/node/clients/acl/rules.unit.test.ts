@@ -59,8 +59,8 @@ const userRules = fc.tuple(
 );
 
 describe('userLine', () => {
-  it('describes a user in rules that recreate it', () => {
-    forAll([userRules], { numRuns: 60 }, ([flags, root, selectors]) => {
+  it('describes a user in rules that recreate it', async () => {
+    await forAll([userRules], { numRuns: 60 }, ([flags, root, selectors]) => {
       const user = userWith(...flags, ...root, ...selectors);
       const line = userLine(user);
       const again = (readAclFile(line, 'users.acl', settings) as UserTable).get('ann') as User;
@@ -149,8 +149,8 @@ describe('readAclFile', () => {
     );
   });
 
-  it('accepts or rejects any input without throwing', () => {
-    forAll([fc.uint8Array({ maxLength: 200 })], (bytes) => {
+  it('accepts or rejects any input without throwing', async () => {
+    await forAll([fc.uint8Array({ maxLength: 200 })], (bytes) => {
       const text = String.fromCharCode(...bytes);
       expect(['string', 'object']).toContain(typeof readAclFile(`user x ${text}`, 'f.acl', settings));
     });

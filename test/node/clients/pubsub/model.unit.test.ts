@@ -40,8 +40,8 @@ const step = fc.record({
 });
 
 describe('PubSub', () => {
-  it('matches a simple model after any sequence of steps', () => {
-    forAll([fc.array(step, { maxLength: 60 })], { numRuns: 300 }, (steps) => {
+  it('matches a simple model after any sequence of steps', async () => {
+    await forAll([fc.array(step, { maxLength: 60 })], { numRuns: 300 }, (steps) => {
       const pubsub = new PubSub(true);
       const clients = [new Listener(), new Listener(), new Listener()];
       let model: { client: number; kind: SubscriptionKind; name: string }[] = [];

@@ -9,8 +9,7 @@ import type { Standalone } from '../../../helpers/servers/standalone.ts';
 
 /** Commands of the tracking client or of another client. */
 type Step =
-  | { readonly tracker: readonly Command[]; readonly waits: boolean }
-  | { readonly other: readonly Command[] };
+  { readonly tracker: readonly Command[]; readonly waits: boolean } | { readonly other: readonly Command[] };
 
 const tracker = (...commands: Command[]): Step => ({ tracker: commands, waits: false });
 /** Like `tracker`, but the last command blocks until a later step. */

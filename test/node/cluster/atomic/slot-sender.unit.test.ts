@@ -35,9 +35,9 @@ function run(
 const contents = (databases: readonly Database[]): unknown =>
   databases.map((database) => keys.map((key) => database.peek(key)?.value));
 
-it('the target has what the source has, whatever is written meanwhile', () => {
+it('the target has what the source has, whatever is written meanwhile', async () => {
   const writes = fc.array(write, { minLength: 1, maxLength: 60 });
-  forAll([writes, fc.array(writes, { maxLength: 8 })], { numRuns: 300 }, (before, between) => {
+  await forAll([writes, fc.array(writes, { maxLength: 8 })], { numRuns: 300 }, (before, between) => {
     const source = testKeyspace({ slotted: true, databases: 2 }).databases;
     const target = testKeyspace({ slotted: true, databases: 2 }).databases;
     const argvOf = ({ command, key, db, value }: Write): string[] =>

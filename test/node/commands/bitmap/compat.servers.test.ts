@@ -1,6 +1,6 @@
 import { describe, it } from 'vitest';
 import { type Command, itAnswersAlike, usePair } from '../../../helpers/compat/compat.ts';
-import { fc, forAllAsync } from '../../../helpers/data/for-all.ts';
+import { fc, forAll } from '../../../helpers/data/for-all.ts';
 import { needs } from '../../../helpers/servers/engines.ts';
 
 const scripts: Record<string, readonly Command[]> = {
@@ -195,12 +195,8 @@ describe('bitmap commands compared with redis-server', needs('redis-server'), ()
       fc.tuple(fc.constant('BITFIELD_RO'), key, fc.constant('GET'), type, place),
       fc.tuple(fc.constant('DEL'), key),
     );
-    await forAllAsync(
-      [fc.array(command, { minLength: 40, maxLength: 60 })],
-      { numRuns: 60 },
-      async (commands) => {
-        await pair().same('FLUSHALL', ...commands, 'MGET k1 k2 k3');
-      },
-    );
+    await forAll([fc.array(command, { minLength: 40, maxLength: 60 })], { numRuns: 60 }, async (commands) => {
+      await pair().same('FLUSHALL', ...commands, 'MGET k1 k2 k3');
+    });
   });
 });

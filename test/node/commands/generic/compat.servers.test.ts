@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { type Command, itAnswersAlike, usePair } from '../../../helpers/compat/compat.ts';
-import { fc, forAllAsync } from '../../../helpers/data/for-all.ts';
+import { fc, forAll } from '../../../helpers/data/for-all.ts';
 import { needs } from '../../../helpers/servers/engines.ts';
 
 const LFU = 'CONFIG SET maxmemory-policy allkeys-lfu';
@@ -238,7 +238,7 @@ describe('generic commands compared with redis-server', needs('redis-server'), (
       '[a-\xff]',
     );
     const word = fc.string({ unit: fc.constantFrom('a', 'b', 'c', '\\', '*', '\xff', '^'), maxLength: 5 });
-    await forAllAsync(
+    await forAll(
       [
         fc.uniqueArray(word, { minLength: 20, maxLength: 40 }),
         fc.array(fc.array(piece, { maxLength: 6 }), { minLength: 20, maxLength: 20 }),
@@ -294,12 +294,8 @@ describe('generic commands compared with redis-server', needs('redis-server'), (
       fc.tuple(fc.constant('SELECT'), fc.constantFrom(0, 1)),
       fc.tuple(fc.constant('OBJECT'), fc.constant('ENCODING'), key),
     );
-    await forAllAsync(
-      [fc.array(command, { minLength: 30, maxLength: 60 })],
-      { numRuns: 60 },
-      async (commands) => {
-        await pair().same('FLUSHALL', 'SELECT 0', ...commands, 'MGET k1 k2 k3 k4', 'DBSIZE');
-      },
-    );
+    await forAll([fc.array(command, { minLength: 30, maxLength: 60 })], { numRuns: 60 }, async (commands) => {
+      await pair().same('FLUSHALL', 'SELECT 0', ...commands, 'MGET k1 k2 k3 k4', 'DBSIZE');
+    });
   });
 });

@@ -158,7 +158,7 @@ describe('DUMP, RESTORE and replication commands', needs('redis-server'), () => 
     const values = Array.from({ length: 400 }, (_, i) => {
       const alphabet = 1 + random.below(i % 2 === 0 ? 4 : 250);
       const bytes: number[] = [];
-      for (let left = random.below(i % 20 === 0 ? 30_000 : 300); left > 0; ) {
+      for (let left = random.below(i % 20 === 0 ? 30_000 : 300); left > 0;) {
         const copied = bytes.length > 4 && random.below(3) === 0 ? 1 + random.below(300) : 0;
         const from = bytes.length - 1 - random.below(Math.max(1, bytes.length));
         for (let k = 0; k < copied; k++) bytes.push(bytes[from + k] as number);

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { type Command, itAnswersAlike, usePair } from '../../../helpers/compat/compat.ts';
-import { fc, forAllAsync } from '../../../helpers/data/for-all.ts';
+import { fc, forAll } from '../../../helpers/data/for-all.ts';
 import { needs } from '../../../helpers/servers/engines.ts';
 
 const sicily: readonly Command[] = [
@@ -196,7 +196,7 @@ describe('geospatial commands compared with redis-server', needs('redis-server')
 
   it('random searches have the same results', async () => {
     let found = 0;
-    await forAllAsync(
+    await forAll(
       [
         fc.uniqueArray(fc.tuple(longitude, latitude), {
           minLength: 1,

@@ -1,6 +1,6 @@
 import { beforeEach, describe, expect, it } from 'vitest';
 import { type Command, itAnswersAlike, type Pair, usePair } from '../../../helpers/compat/compat.ts';
-import { fc, forAllAsync } from '../../../helpers/data/for-all.ts';
+import { fc, forAll } from '../../../helpers/data/for-all.ts';
 import { needs } from '../../../helpers/servers/engines.ts';
 
 const header = (encoding: number, rest: string): string =>
@@ -173,7 +173,7 @@ describe('HyperLogLog commands compared with redis-server', needs('redis-server'
     });
 
     it('after random commands', async () => {
-      await forAllAsync([fc.array(command, { maxLength: 40 })], { numRuns: 60 }, (commands) =>
+      await forAll([fc.array(command, { maxLength: 40 })], { numRuns: 60 }, (commands) =>
         sameValues(pair(), commands),
       );
     });
@@ -191,16 +191,13 @@ describe('HyperLogLog commands compared with redis-server', needs('redis-server'
     });
 
     it('after random commands on corrupt opcodes', async () => {
-      await forAllAsync(
-        [opcodes, fc.array(command, { maxLength: 10 })],
-        { numRuns: 150 },
-        (damaged, commands) =>
-          sameValues(pair(), [
-            ['SET', 'a', header(1, damaged)],
-            'PFDEBUG DECODE a',
-            ...commands,
-            'PFDEBUG TODENSE a',
-          ]),
+      await forAll([opcodes, fc.array(command, { maxLength: 10 })], { numRuns: 150 }, (damaged, commands) =>
+        sameValues(pair(), [
+          ['SET', 'a', header(1, damaged)],
+          'PFDEBUG DECODE a',
+          ...commands,
+          'PFDEBUG TODENSE a',
+        ]),
       );
     });
   });

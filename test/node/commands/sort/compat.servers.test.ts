@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { type Command, itAnswersAlike, usePair } from '../../../helpers/compat/compat.ts';
-import { fc, forAllAsync } from '../../../helpers/data/for-all.ts';
+import { fc, forAll } from '../../../helpers/data/for-all.ts';
 import { needs } from '../../../helpers/servers/engines.ts';
 
 const fill: readonly Command[] = [
@@ -158,7 +158,7 @@ describe('SORT compared with redis-server', needs('redis-server'), () => {
       fc.constant(undefined),
     );
     const direction = fc.constantFrom('ASC', 'DESC');
-    await forAllAsync(
+    await forAll(
       [
         fc.array(fc.tuple(element, weight), { minLength: 1, maxLength: 30 }),
         direction,

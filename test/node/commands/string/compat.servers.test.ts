@@ -1,6 +1,6 @@
 import { beforeEach, describe, it } from 'vitest';
 import { type Command, itAnswersAlike, usePair } from '../../../helpers/compat/compat.ts';
-import { fc, forAllAsync } from '../../../helpers/data/for-all.ts';
+import { fc, forAll } from '../../../helpers/data/for-all.ts';
 import { needs } from '../../../helpers/servers/engines.ts';
 
 const scripts: Record<string, readonly Command[]> = {
@@ -318,7 +318,7 @@ describe('string commands compared with redis-server', needs('redis-server'), ()
         fc.integer().map(String),
         fc.integer({ min: -10_000, max: 10_000 }).map((n) => String(n / 100)),
       );
-      await forAllAsync(
+      await forAll(
         [fc.array(fc.tuple(float, float), { minLength: 20, maxLength: 20 })],
         { numRuns: 40 },
         async (pairs) => {
@@ -354,7 +354,7 @@ describe('string commands compared with redis-server', needs('redis-server'), ()
         fc.tuple(fc.constant('COPY'), key, key, fc.constant('REPLACE')),
         fc.tuple(fc.constantFrom('RENAME', 'RENAMENX'), key, key),
       );
-      await forAllAsync(
+      await forAll(
         [fc.array(command, { minLength: 30, maxLength: 60 })],
         { numRuns: 60 },
         async (commands) => {

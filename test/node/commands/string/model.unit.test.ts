@@ -61,7 +61,7 @@ class Model {
 }
 
 describe('string commands compared with a model', () => {
-  it('give the same bytes after any sequence of changes', () => {
+  it('give the same bytes after any sequence of changes', async () => {
     const text = fc.uint8Array({ maxLength: 60 }).map((bytes) => Buffer.from(bytes).toString('latin1'));
     // Includes offsets near the length from which on strings are edited in place.
     const offset = fc.oneof(fc.nat({ max: 40 }), fc.integer({ min: 980, max: 1060 }), fc.nat({ max: 3000 }));
@@ -72,7 +72,7 @@ describe('string commands compared with a model', () => {
       fc.record({ do: fc.constant('setbit' as const), offset, bit: fc.constantFrom('0', '1') }),
       fc.record({ do: fc.constant('getrange' as const), offset, text }),
     );
-    forAll([fc.array(operation, { minLength: 1, maxLength: 30 })], { numRuns: 300 }, (operations) => {
+    await forAll([fc.array(operation, { minLength: 1, maxLength: 30 })], { numRuns: 300 }, (operations) => {
       const run = runner();
       const model = new Model();
       for (const op of operations) {
@@ -101,13 +101,13 @@ describe('string commands compared with a model', () => {
     });
   });
 
-  it('add integers exactly within 64 bits', () => {
+  it('add integers exactly within 64 bits', async () => {
     const amount = fc.oneof(
       fc.integer(),
       fc.bigInt({ min: -(2n ** 63n), max: 2n ** 63n - 1n }),
       fc.constantFrom(2n ** 53n - 1n, -(2n ** 53n), 1n),
     );
-    forAll([fc.array(amount, { minLength: 1, maxLength: 20 })], (amounts) => {
+    await forAll([fc.array(amount, { minLength: 1, maxLength: 20 })], (amounts) => {
       const run = runner();
       let total = 0n;
       for (const by of amounts) {

@@ -12,8 +12,8 @@ import { NOT_32_BIT, NOT_AN_INTEGER } from '../../../../src/node/commands/table/
 import { fc, forAll } from '../../../helpers/data/for-all.ts';
 
 describe('parseInt64', () => {
-  it('parses every canonical 64-bit integer exactly', () => {
-    forAll([fc.bigInt({ min: INT64_MIN, max: INT64_MAX })], (n) => {
+  it('parses every canonical 64-bit integer exactly', async () => {
+    await forAll([fc.bigInt({ min: INT64_MIN, max: INT64_MAX })], (n) => {
       const parsed = parseInt64(n.toString());
       expect(parsed).toBeDefined();
       expect(BigInt(parsed ?? 0)).toBe(n);
@@ -26,8 +26,8 @@ describe('parseInt64', () => {
     (text) => expect(parseInt64(text)).toBeUndefined(),
   );
 
-  it('accepts only canonical integers', () => {
-    forAll([fc.string()], (text) => {
+  it('accepts only canonical integers', async () => {
+    await forAll([fc.string()], (text) => {
       const canonical =
         /^(?:0|-?[1-9]\d{0,18})$/.test(text) && BigInt.asIntN(64, BigInt(text)) === BigInt(text);
       expect(parseInt64(text) !== undefined).toBe(canonical);
@@ -44,14 +44,14 @@ describe('parseInt64', () => {
 });
 
 describe('addInt64', () => {
-  it('adds exactly, or returns undefined on overflow', () => {
+  it('adds exactly, or returns undefined on overflow', async () => {
     const int64 = fc.oneof(
       fc.bigInt({ min: INT64_MIN, max: INT64_MAX }),
       fc.bigInt({ min: INT64_MAX - 10n, max: INT64_MAX }),
       fc.bigInt({ min: -10n, max: 10n }),
     );
     const small = (n: bigint): number | bigint => parseInt64(n.toString()) ?? 0;
-    forAll([int64, int64], (a, b) => {
+    await forAll([int64, int64], (a, b) => {
       const sum = a + b;
       const fits = sum >= INT64_MIN && sum <= INT64_MAX;
       const added = addInt64(small(a), small(b));

@@ -3,12 +3,12 @@ import { Histogram } from '../../../../src/node/commands/table/histogram.ts';
 import { fc, forAll } from '../../../helpers/data/for-all.ts';
 
 describe('Histogram', () => {
-  it('returns percentiles with two significant digits', () => {
+  it('returns percentiles with two significant digits', async () => {
     const durations = fc.array(fc.double({ min: 0.001, max: 999_999, noNaN: true }), {
       minLength: 1,
       maxLength: 300,
     });
-    forAll([durations, fc.constantFrom(50, 90, 99, 99.9, 100)], (values, percent) => {
+    await forAll([durations, fc.constantFrom(50, 90, 99, 99.9, 100)], (values, percent) => {
       const histogram = new Histogram();
       for (const value of values) histogram.record(value);
       expect(histogram.count).toBe(values.length);

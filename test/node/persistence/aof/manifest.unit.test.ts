@@ -64,12 +64,12 @@ describe('an AOF manifest', () => {
     }
   });
 
-  it('survives formatting and parsing with any file name', () => {
+  it('survives formatting and parsing with any file name', async () => {
     const name = fc
       .uint8Array({ minLength: 1, maxLength: 60 })
       .map((bytes) => String.fromCharCode(...bytes).replace(/[/\\\0]/g, '_'));
     const steps = fc.array(fc.constantFrom('base', 'increment', 'rewritten', 'forget'), { maxLength: 20 });
-    forAll([name, steps], { examples: [["it's.aof", ['base']]] }, (appendfilename, changes) => {
+    await forAll([name, steps], { examples: [["it's.aof", ['base']]] }, (appendfilename, changes) => {
       let manifest: Manifest = emptyManifest;
       for (const change of changes) {
         if (change === 'base') manifest = withNewBase(manifest, appendfilename, 'rdb');
@@ -88,8 +88,8 @@ describe('an AOF manifest', () => {
     });
   });
 
-  it('made of random text causes no other error than ManifestError', () => {
-    forAll([fc.string({ unit: fc.constantFrom(...'file seq type bih12"\\\n#x ') })], (text) => {
+  it('made of random text causes no other error than ManifestError', async () => {
+    await forAll([fc.string({ unit: fc.constantFrom(...'file seq type bih12"\\\n#x ') })], (text) => {
       try {
         parseManifest(text);
       } catch (error) {

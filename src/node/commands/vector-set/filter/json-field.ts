@@ -83,7 +83,7 @@ class JsonReader {
   /** Skips an object or list, and counts only brackets of its own kind. */
   #skipNested(opening: string): boolean {
     this.#at++;
-    for (let depth = 1; depth > 0; ) {
+    for (let depth = 1; depth > 0;) {
       this.#match('plain');
       const next = this.#json[this.#at];
       if (next === undefined) return false;

@@ -17,7 +17,7 @@ function nodesOf(keys: readonly string[], first: number, end: number, depth: num
   const common = commonBytes(keys[first] as string, keys[end - 1] as string, depth);
   let nodes = (common > depth ? 1 : 0) + 1;
   if (common === KEY_BYTES) return nodes;
-  for (let start = first; start < end; ) {
+  for (let start = first; start < end;) {
     const byte = keys[start]?.charCodeAt(common);
     let next = start + 1;
     while (next < end && keys[next]?.charCodeAt(common) === byte) next++;

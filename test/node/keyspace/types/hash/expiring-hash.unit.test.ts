@@ -37,8 +37,8 @@ const step = fc.oneof(
 );
 
 describe('ExpiringHash', () => {
-  it('behaves like a Map whose fields have expiries, also after copy and RDB in both formats', () => {
-    forAll([fc.array(step, { maxLength: 80 })], { numRuns: 300 }, (steps) => {
+  it('behaves like a Map whose fields have expiries, also after copy and RDB in both formats', async () => {
+    await forAll([fc.array(step, { maxLength: 80 })], { numRuns: 300 }, (steps) => {
       let nowMs = 1;
       let hash = new ExpiringHash(host, new Hash(host));
       hash.clock = clockAt(nowMs);

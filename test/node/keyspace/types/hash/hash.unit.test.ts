@@ -28,7 +28,7 @@ function scanAll(hash: Hash, between: (visited: ReadonlySet<string>) => void = (
 }
 
 describe('Hash', () => {
-  it('behaves like a Map in any encoding, also after RDB and copy', () => {
+  it('behaves like a Map in any encoding, also after RDB and copy', async () => {
     const text = fc.oneof(
       fc.constantFrom('', '0', '-1', '12345', '9223372036854775807', 'a', 'b', 'c'),
       fc.uint8Array({ maxLength: 8 }).map((bytes) => Buffer.from(bytes).toString('latin1')),
@@ -38,7 +38,7 @@ describe('Hash', () => {
       { weight: 3, arbitrary: fc.record({ do: fc.constant('delete' as const), field: text }) },
       { weight: 1, arbitrary: fc.record({ do: fc.constantFrom('rdb' as const, 'copy' as const) }) },
     );
-    forAll([fc.array(operation, { maxLength: 60 })], { numRuns: 200 }, (operations) => {
+    await forAll([fc.array(operation, { maxLength: 60 })], { numRuns: 200 }, (operations) => {
       let hash = new Hash(host);
       let model = new Map<string, string>();
       let large = false;

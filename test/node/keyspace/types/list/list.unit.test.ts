@@ -99,8 +99,8 @@ function apply(list: List, model: string[], op: Operation): List {
 }
 
 describe('List', () => {
-  it('behaves like an array, also after RDB and copy', () => {
-    forAll(
+  it('behaves like an array, also after RDB and copy', async () => {
+    await forAll(
       [fc.array(operation, { maxLength: 25 }), fc.array(place, { maxLength: 5 })],
       { numRuns: 150 },
       (operations, places) => {
@@ -127,8 +127,8 @@ describe('List', () => {
     );
   });
 
-  it('finds all equal elements from both ends, within a limit', () => {
-    forAll(
+  it('finds all equal elements from both ends, within a limit', async () => {
+    await forAll(
       [fc.array(fc.constantFrom('a', 'b', 'c'), { maxLength: 400 }), fc.nat({ max: 420 })],
       (model, limit) => {
         const list = listOf(model);

@@ -19,7 +19,7 @@ function setOf(count: number): MemberSet {
 }
 
 describe('MemberSet', () => {
-  it('behaves like a Set in any encoding, also after RDB and copy', () => {
+  it('behaves like a Set in any encoding, also after RDB and copy', async () => {
     const number = fc.oneof(
       fc.integer({ min: -20, max: 20 }),
       fc.integer(),
@@ -35,7 +35,7 @@ describe('MemberSet', () => {
       { weight: 3, arbitrary: fc.record({ do: fc.constant('delete' as const), member }) },
       { weight: 1, arbitrary: fc.record({ do: fc.constantFrom('rdb' as const, 'copy' as const) }) },
     );
-    forAll([fc.array(operation, { maxLength: 60 })], { numRuns: 200 }, (operations) => {
+    await forAll([fc.array(operation, { maxLength: 60 })], { numRuns: 200 }, (operations) => {
       let set = new MemberSet(host);
       const model = new Set<string>();
       let large = false;

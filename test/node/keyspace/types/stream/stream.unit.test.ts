@@ -209,8 +209,8 @@ function nodesOf(stream: Stream): string[] {
 }
 
 describe('Stream', () => {
-  it('behaves like an array of entries', () => {
-    forAll([fc.array(operation, { maxLength: 60 })], { seed: 20_261, numRuns: 400 }, (operations) => {
+  it('behaves like an array of entries', async () => {
+    await forAll([fc.array(operation, { maxLength: 60 })], { seed: 20_261, numRuns: 400 }, (operations) => {
       const both = new Both();
       for (const op of operations) {
         both.apply(op);

@@ -19,8 +19,8 @@ const view = fc
   .map(([bytes, skip]) => bytes.subarray(skip));
 
 describe('bit functions', () => {
-  it('count and find bits in any range', () => {
-    forAll(
+  it('count and find bits in any range', async () => {
+    await forAll(
       [view, fc.nat(), fc.nat(), fc.constantFrom(0 as const, 1 as const)],
       { numRuns: 500 },
       (bytes, a, b, bit) => {
@@ -35,8 +35,8 @@ describe('bit functions', () => {
     );
   });
 
-  it('read and write single bits and integers', () => {
-    forAll(
+  it('read and write single bits and integers', async () => {
+    await forAll(
       [view, fc.nat(), fc.integer({ min: 1, max: 64 }), fc.bigInt()],
       { numRuns: 500 },
       (bytes, place, width, value) => {

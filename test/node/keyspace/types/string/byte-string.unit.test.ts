@@ -3,26 +3,29 @@ import { ByteString, textOf } from '../../../../../src/node/keyspace/types/strin
 import { fc, forAll } from '../../../../helpers/data/for-all.ts';
 
 describe('ByteString', () => {
-  it('changes like a plain string', () => {
+  it('changes like a plain string', async () => {
     const change = fc.record({
       at: fc.nat({ max: 3000 }),
       text: fc.uint8Array({ maxLength: 40 }).map((bytes) => Buffer.from(bytes).toString('latin1')),
       growTo: fc.nat({ max: 4000 }),
     });
-    forAll([fc.string({ unit: 'binary-ascii' }), fc.array(change, { maxLength: 20 })], (start, changes) => {
-      const bytes = ByteString.fromLatin1(start);
-      let model = start;
-      for (const { at, text, growTo } of changes) {
-        bytes.writeAt(at, text);
-        model = model.slice(0, at).padEnd(at, '\0') + text + model.slice(at + text.length);
-        bytes.growTo(growTo);
-        model = model.padEnd(growTo, '\0');
-        expect(bytes.length).toBe(model.length);
-      }
-      expect(textOf(bytes)).toBe(model);
-      expect(bytes.slice(3, 50)).toBe(model.slice(3, 50));
-      expect(bytes.bytes.toString('latin1')).toBe(model);
-    });
+    await forAll(
+      [fc.string({ unit: 'binary-ascii' }), fc.array(change, { maxLength: 20 })],
+      (start, changes) => {
+        const bytes = ByteString.fromLatin1(start);
+        let model = start;
+        for (const { at, text, growTo } of changes) {
+          bytes.writeAt(at, text);
+          model = model.slice(0, at).padEnd(at, '\0') + text + model.slice(at + text.length);
+          bytes.growTo(growTo);
+          model = model.padEnd(growTo, '\0');
+          expect(bytes.length).toBe(model.length);
+        }
+        expect(textOf(bytes)).toBe(model);
+        expect(bytes.slice(3, 50)).toBe(model.slice(3, 50));
+        expect(bytes.bytes.toString('latin1')).toBe(model);
+      },
+    );
   });
 
   it('copies are independent', () => {

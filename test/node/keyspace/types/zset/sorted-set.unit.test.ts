@@ -100,8 +100,8 @@ class Both {
 }
 
 describe('SortedSet', () => {
-  it('behaves like a sorted array in any encoding, also after RDB and copy', () => {
-    forAll([fc.array(operation, { maxLength: 60 })], { numRuns: 200 }, (operations) => {
+  it('behaves like a sorted array in any encoding, also after RDB and copy', async () => {
+    await forAll([fc.array(operation, { maxLength: 60 })], { numRuns: 200 }, (operations) => {
       const both = new Both();
       for (const op of operations) {
         both.apply(op);
