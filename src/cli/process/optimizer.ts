@@ -1,7 +1,7 @@
 /**
  * Turns V8's optimizing compiler off while slots move beside applications on a small machine. Its four threads take all cores
- * for tens of milliseconds at a time, while servers on the same machine wait. On two cores, that doubles the 99th
- * percentile of an application, and saves only a fifth of the time of the move.
+ * for tens of milliseconds at a time, while servers on the same machine wait. On two cores, that raises the 99th
+ * percentile of an application by about a fifth, and the move is no faster for it.
  */
 import { availableParallelism } from 'node:os';
 import type { TribEvent } from '../../context/events.ts';
