@@ -112,13 +112,13 @@ export const slow: readonly string[] = [
 export const sampled: readonly string[] = [
   ...within(
     'sim/moves',
+    'beside-a-client',
     'copies',
     'hand-over',
     'large-data',
     'large-master',
     'moves',
     'precautions',
-    'shared-copies',
     'unsaved',
   ),
   ...within('operations', 'both-engines', 'plans/rebalance'),

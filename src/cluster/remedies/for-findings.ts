@@ -3,7 +3,7 @@
 import { commandLine } from '../../core/advice.ts';
 import { BUS_PORT_OFFSET } from '../../core/ports.ts';
 import { shortList } from '../../core/short-list.ts';
-import { formatAddress } from '../../protocol/text/addresses.ts';
+import { formatAddress, sameAddress } from '../../protocol/text/addresses.ts';
 import { isRoutable } from '../../protocol/text/ips.ts';
 import { hasTrait } from '../../protocol/text/releases.ts';
 import { versionFrom } from '../../protocol/text/server-replies.ts';
@@ -135,14 +135,7 @@ export function remediesFor(
         ),
       ];
     case 'majority-at-risk':
-      // The finding has its own remedy if failovers can end the risk. Fewer than three masters never have a spare vote.
-      if (slotHolders(topology).length < 3) return [];
-      return [
-        inspect(
-          'Move masters to further hosts or zones, until each has fewer than half of them',
-          commandLine`trib replace-node ${seed} ${argumentFor(node)} NEW_HOST:PORT`,
-        ),
-      ];
+      return movingRemedies(topology, finding);
     case 'no-failover-majority':
       return [
         mastersOf(topology).some((master) => master.slotCount === 0 && isUp(master))
@@ -157,6 +150,21 @@ export function remediesFor(
     default:
       return [];
   }
+}
+
+/** For masters that crowd in one place. The finding has its own remedy if failovers can end the risk. */
+function movingRemedies(topology: Topology, { nodes }: Finding): Remedy[] {
+  const masters = slotHolders(topology);
+  // The address that the operator has given is probably in scripts too, so that node stays.
+  const moved = masters.find(({ id, address }) => nodes.includes(id) && !sameAddress(address, topology.seed));
+  // Fewer than three masters never have a spare vote.
+  if (moved === undefined || masters.length < 3) return [];
+  return [
+    inspect(
+      'Move masters to further hosts or zones, until each has fewer than half of them',
+      commandLine`trib replace-node ${seedsOf(topology)} ${argumentFor(moved)} NEW_HOST:PORT`,
+    ),
+  ];
 }
 
 function mismatchRemedies(topology: Topology, node: ClusterNode, fix: (text: string) => Remedy): Remedy[] {

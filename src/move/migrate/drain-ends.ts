@@ -47,14 +47,7 @@ export interface SentBatches {
 /** Sends the batches of one request. `prior` is pipelined right before them. */
 export type SendBatches = (prior?: readonly Command[], watcher?: BatchWatcher) => Promise<SentBatches>;
 
-/** Has `migrate` send some of the batches that a BatchKeeper was given, and records the outcome. */
-export type RecordRequest = (some: readonly SlotKeys[], migrate: SendBatches) => Promise<SentBatches>;
-
+/** Records the batches that `migrate` sends. */
 export interface BatchKeeper {
-  /** Prepares batches of one database together. `work` sends them in one request or in several, and may leave some out. */
-  during<Result>(
-    batches: readonly SlotKeys[],
-    size: Pick<Portion, 'bytes' | 'roomBytes'>,
-    work: (request: RecordRequest) => Promise<Result>,
-  ): Promise<Result>;
+  during(batches: readonly SlotKeys[], migrate: SendBatches, portion?: Portion): Promise<SentBatches>;
 }

@@ -74,6 +74,13 @@ describe('a majority of masters on one host', () => {
     ]);
   });
 
+  it('is not advised to replace the node whose address was given', () => {
+    const [cure = ''] = curesOf([[1], [1], [2]]);
+    const [, seed, moved] = /trib replace-node (\S+) (\S+)/.exec(cure) ?? [];
+    expect(moved).toMatch(/^10\.0\.0\.1:/);
+    expect(moved).not.toBe(seed);
+  });
+
   it('gets no advice to move one of two masters, which would leave the risk as it is', () => {
     expect(curesOf([[1], [2]])).toEqual([undefined, undefined]);
   });

@@ -1,14 +1,12 @@
-/** Beside clients, several small slots share the request for their copies and one sync of the journal. */
+/** What a move copies and shows beside a light client. */
 
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { Progress } from '../../../src/cli/views/terminal/progress.ts';
-import type { BatchRecord } from '../../../src/move/journal/batch-records.ts';
-import { RecordFile } from '../../../src/move/journal/record-file.ts';
 import { Throttle } from '../../../src/throttle/throttle.ts';
 import { slowIt } from '../../tiers/slow.ts';
 import { startTrib } from '../world/trib.ts';
 import { simulated } from '../world/vitest.ts';
-import { deny, whenSent, world } from './faults.ts';
+import { world } from './faults.ts';
 import { keyOf, start } from './four-slots.ts';
 
 simulated();
@@ -38,40 +36,12 @@ async function moveBesideClient({ source, target, third }: Scene, columns?: numb
   return { code, text: stdout + stderr, requests };
 }
 
-function spyOnSyncs() {
-  const sync = vi.spyOn(RecordFile.prototype, 'sync');
-  onTestFinished(() => sync.mockRestore());
-  return () => (sync.mock.contexts as RecordFile<object>[]).filter(({ path }) => path.endsWith('.copies'));
-}
-
-it('reads and syncs the copies of small slots once, and then sends each slot alone', async () => {
+it('copies each slot by itself, since a kill leaves the deleted keys of copied slots in doubt', async () => {
   const scene = await start();
-  const syncs = spyOnSyncs();
   const { code, text, requests } = await moveBesideClient(scene);
   expect([code, await scene.target.call('DBSIZE')], text).toEqual([0, 80]);
+  expect(requests.filter(({ migrate }) => migrate === 0)).toEqual(Array(4).fill({ migrate: 0, dump: 20 }));
   expect(requests.filter(({ migrate }) => migrate > 0)).toEqual(Array(4).fill({ migrate: 1, dump: 20 }));
-  expect(requests.filter(({ migrate }) => migrate === 0).length).toBeLessThan(4);
-  expect(syncs().length).toBeLessThan(4);
-});
-
-slowIt('reads the copies of slots with large keys in separate requests', async () => {
-  const scene = await start();
-  for (let index = 0; index < 4; index++)
-    await scene.source.call('SET', keyOf(index, index), 'x'.repeat(400_000));
-  const { code, text, requests } = await moveBesideClient(scene);
-  expect(code, text).toBe(0);
-  expect(Math.max(...requests.map(({ dump }) => dump))).toBeLessThanOrEqual(40);
-});
-
-slowIt('takes back the copies of unsent slots, so that their deleted keys cannot return', async () => {
-  const scene = await start();
-  const append = vi.spyOn(RecordFile.prototype, 'append');
-  onTestFinished(() => append.mockRestore());
-  const denying = whenSent(scene.source, /\nDUMP\r/, () => deny(scene.source, 'migrate'));
-  const [{ code }] = await Promise.all([moveBesideClient(scene), denying]);
-  const sent = append.mock.calls.flatMap(([record]) => (record as BatchRecord).sent ?? []);
-  expect([code, await scene.source.call('DBSIZE')]).toEqual([4, 80]);
-  expect(sent).toContainEqual({ id: 1, sizes: [], hasFailed: true });
 });
 
 slowIt('does not tell the progress line of throttling beside a light client', async () => {
