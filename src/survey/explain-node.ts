@@ -61,13 +61,15 @@ function waysToMember(
   const other =
     outsider && asState(`The server at this address is no member: it has the ID ${outsider.id.slice(0, 8)}.`);
   const known = other === undefined ? [] : [other];
+  // No command accepts a dead master that still has slots, so those need a new owner first.
+  const holders = lost.filter(({ slotCount }) => slotCount > 0);
+  if (holders.length > 0 && (forGone ?? outsider) !== undefined)
+    return [...known, ...adviceAbout(topology, ...holders)];
   if (forGone !== undefined && lost.length > 0) {
     const aim = 'A dead node loses its address when a new server answers there. Name it by its ID:';
     return [...known, ...forEachId(aim, lost, forGone)];
   }
   if (outsider === undefined) return nearestHint(topology, word);
-  const holders = lost.filter(({ slotCount }) => slotCount > 0);
-  if (holders.length > 0) return [...known, ...adviceAbout(topology, ...holders)];
   const isNew = isAlone({ view: outsider });
   if (isNew && lost.length > 0 && !joinsWith?.length) {
     const lineFor = (id: string): string => commandLine`trib replace-node ${seeds} ${id} ${word}`;

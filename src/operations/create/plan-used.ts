@@ -179,8 +179,11 @@ function keepCluster(member: ClusterNode, topology: Topology, { addresses, file 
   const cause = `${seed} belongs to a cluster that has keys${outside.length === 0 ? '' : `, and lacks ${namesOf(outside)}`}.`;
   const repairs = outside.length === 0 ? repairsOf(topology, addresses) : [];
   if (repairs.length > 0) return [cause, ...repairs];
-  if (outside.length === 0 || outside.some(describeUse))
-    return [cause, `To see it: ${advice`trib check ${seed}`}`];
+  if (outside.length === 0 || outside.some(describeUse)) {
+    // Only its own address shows a node that the members have forgotten.
+    const forgotten = outside.filter(({ view }) => settledLineIn(view, member.id));
+    return [cause, `To see it: ${advice`trib check ${[member, ...forgotten].map(nameOfNode).join()}`}`];
+  }
   if (file !== undefined)
     return [cause, `To make it match the file: ${advice`trib apply ${pathOperand(file)}`}`];
   const additions = outside.map((node) => `\n  ${advice`trib add-node ${nameOfNode(node)} ${seed}`}`);

@@ -204,3 +204,23 @@ it.each([
 ])('The plan %s is advised as an operand, and not as a flag', (file, operand) => {
   expect(wordsOfLine(commandToContinue('', file, []))).toEqual(['trib', 'apply', operand, '--yes']);
 });
+
+it('A master that has returned empty is not advised to be removed while it has slots', async () => {
+  const { a, c } = await start({ masters: 3 });
+  const { id } = c;
+  await c.restart({ data: false, nodesConf: false });
+  await until(async () => (await membersOf(a)).includes('noaddr'), 'the address to be dropped');
+  const { stderr } = await trib(['del-node', a.address, c.address, '--dry-run']);
+  expect(advisedIn(stderr).filter((line) => line.includes(`del-node ${a.address} ${id}`))).toEqual([]);
+  expect(advisedIn(stderr)).toContainEqual(expect.stringMatching(/^trib (check|fix) /));
+});
+
+it('create advises a check that shows a node which the members have forgotten', async () => {
+  const { cluster, a, b, c } = await start({ masters: 3, spares: 1 });
+  const [spare] = cluster.spares as [TestNode];
+  await trib(['add-node', spare.address, a.address]);
+  await cluster.masterOf('key').call('SET', 'key', 'x');
+  for (const member of [a, b, c]) await member.call('CLUSTER', 'FORGET', spare.id);
+  const { stderr } = await trib(['create', ...[a, b, c, spare].map(({ address }) => address), '--dry-run']);
+  expect(advisedIn(stderr)).toContainEqual(expect.stringMatching(`^trib check \\S+,${spare.address}$`));
+});
