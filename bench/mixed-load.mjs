@@ -12,7 +12,7 @@ process.stdout.write('ready\n');
 const waits = [];
 for (let dueMs = performance.now(); !isOver; dueMs++) {
   const isEarly = dueMs > performance.now();
-  if (isEarly) await sleep(dueMs - performance.now());
+  if (isEarly) await sleep(Math.max(0, dueMs - performance.now()));
   const startMs = isEarly ? performance.now() : dueMs;
   const key = `key:${2 * ((waits.length * 7919) % (keys / 2))}`;
   if ((await client.getBuffer(key)) === null) throw new Error(`${key} is missing.`);

@@ -13,7 +13,7 @@ process.stdout.write('ready\n');
 const waits = [];
 for (let dueMs = performance.now(); !isOver; dueMs += 2) {
   const isEarly = dueMs > performance.now();
-  if (isEarly) await sleep(dueMs - performance.now());
+  if (isEarly) await sleep(Math.max(0, dueMs - performance.now()));
   const startMs = isEarly ? performance.now() : dueMs;
   socket.write(`${`${command}\r\n`.repeat(9)}ECHO end\r\n`);
   for (let text = ''; !text.endsWith('end\r\n');) text += (await once(socket, 'data'))[0];

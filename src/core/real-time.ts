@@ -23,7 +23,8 @@ const { setTimeout, clearTimeout, setInterval, clearInterval, setImmediate, clea
 
 const savedTimers: Timers = {
   after(delayMs, fn) {
-    const handle = setTimeout(fn, delayMs);
+    // A deadline may have passed already, and Node.js would print a warning about a negative delay.
+    const handle = setTimeout(fn, Math.max(0, delayMs));
     return { cancel: () => clearTimeout(handle) };
   },
   every(periodMs, fn) {
