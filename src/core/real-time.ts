@@ -41,7 +41,7 @@ const savedTimers: Timers = {
 const schedulerTimers: Timers = {
   after(delayMs, fn) {
     const { wait }: typeof scheduler = Object.getPrototypeOf(scheduler);
-    return cancellable((signal) => wait.call(scheduler, delayMs, { signal }), fn);
+    return cancellable((signal) => wait.call(scheduler, Math.max(0, delayMs), { signal }), fn);
   },
   every(periodMs, fn) {
     let timer = schedulerTimers.after(periodMs, function tick() {

@@ -63,7 +63,7 @@ function waysToMember(
   const known = other === undefined ? [] : [other];
   // No command accepts a dead master that still has slots, so those need a new owner first.
   const holders = lost.filter(({ slotCount }) => slotCount > 0);
-  if (holders.length > 0 && (forGone ?? outsider) !== undefined)
+  if (holders.length > 0 && (forGone !== undefined || outsider !== undefined))
     return [...known, ...adviceAbout(topology, ...holders)];
   if (forGone !== undefined && lost.length > 0) {
     const aim = 'A dead node loses its address when a new server answers there. Name it by its ID:';

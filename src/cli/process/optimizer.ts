@@ -1,5 +1,5 @@
 /**
- * Turns V8's optimizing compiler off while slots move beside applications on a small machine. Its four threads take all cores
+ * Turns V8's compiler TurboFan off while slots move beside applications on a small machine. Its four threads take all cores
  * for tens of milliseconds at a time, while servers on the same machine wait. On two cores, that raises the 99th
  * percentile of an application by about a fifth, and the move is no faster for it.
  */

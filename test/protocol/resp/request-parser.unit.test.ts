@@ -54,7 +54,7 @@ describe('RequestParser', () => {
 
   it('parses what request() encoded, in any chunks', async () => {
     await forAll(
-      [fc.array(args, { maxLength: 5 }), fc.array(fc.nat(), { size: 'large' })],
+      [fc.array(args, { maxLength: 5 }), fc.array(fc.nat(), { minLength: 500 })],
       (requests, numbers) => {
         const input = bytes(requests.map(request).join(''));
         const cuts: number[] = [];
