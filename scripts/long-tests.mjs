@@ -178,6 +178,10 @@ const searches = {
     does: 'syncs 200 clusters under writes, failovers, reshards and kill -9, and compares both sides',
     args: '[RUNS [SEED [packets|twice]]]',
   },
+  remedies: {
+    does: 'follows each remedy of check on healthy clusters of up to six shards and hosts, and verifies that its finding ends',
+    args: '[1 SEED PATTERN], or CASE [logs|packets]',
+  },
   ways: {
     does: 'gives ordinary command lines to troubled clusters, follows the advice of each refusal, and looks for dead ends and harm',
     args: '[1 SEED PATTERN], or CASE [logs|packets]',

@@ -121,6 +121,7 @@ export const sampled: readonly string[] = [
     'precautions',
     'unsaved',
   ),
+  'sim/ways/remedies',
   ...within('operations', 'both-engines', 'plans/rebalance'),
   'cluster/placement/placement',
   ...within('e2e', 'clusters/local-cluster', 'moves/workloads'),

@@ -33,7 +33,7 @@ export function loneMasterRemedies(topology: Topology, ids: readonly string[]): 
   const master = nodeById(topology, left[0] ?? '');
   if (master === undefined) return spread;
   const add = commandLine`trib add-node NEW_HOST:PORT ${seedsOf(topology)} --replica --master-id ${argumentFor(master)}`;
-  return [...spread, inspect('Add one', add)];
+  return [...spread, inspect(left.length > 1 ? 'Add replicas until each master has one' : 'Add one', add)];
 }
 
 function movesIn(topology: Topology): readonly ReplicaMove[] {

@@ -29,6 +29,7 @@ import {
 import { deadPredecessors } from '../outages/broken-moves.ts';
 import { secondsGone } from '../outages/copy-age.ts';
 import { peersOf } from '../outages/sides.ts';
+import { fewestMasters } from '../placement/new-cluster.ts';
 import { loneMasterRemedies } from './by-spread.ts';
 import {
   alternative,
@@ -128,28 +129,44 @@ export function remediesFor(
         ),
       ];
     case 'replica-beside-master':
-      return [
-        inspect(
-          'Write the wanted layout into a topology file, with a zone for each node, and apply it',
-          commandLine`trib apply FILE`,
-        ),
-      ];
+      return relocatingRemedies(topology, node);
     case 'majority-at-risk':
       return movingRemedies(topology, finding);
     case 'no-failover-majority':
-      return [
-        mastersOf(topology).some((master) => master.slotCount === 0 && isUp(master))
-          ? inspect(
-              'Give slots to the empty masters',
-              commandLine`trib rebalance ${seed} --use-empty-masters`,
-            )
-          : inspect('Add shards until there are 3', commandLine`trib scale ${seed} --add NEW_HOST:PORT`),
-      ];
+      return [moreVotersRemedy(topology)];
     case 'incompatible-servers':
       return [inspect('Remove the nodes of one kind', commandLine`trib del-node ${seed} NODE --drain`)];
     default:
       return [];
   }
+}
+
+/** For a replica beside its master. The finding has its own remedy if another master for it would help. */
+function relocatingRemedies(topology: Topology, replica: ClusterNode): Remedy[] {
+  if (!slotHolders(topology).every(isUp)) return [];
+  const lineFor = (name: string): string =>
+    commandLine`trib replace-node ${seedsOf(topology)} ${name} NEW_HOST:PORT`;
+  const textFor = (name: string): string =>
+    `Replace ${name} with an empty node that shares no host or zone with its master`;
+  return [
+    withPlural(inspect(textFor('it'), lineFor(argumentFor(replica))), textFor('each'), lineFor('NODE')),
+  ];
+}
+
+/** `scale` takes only whole shards, so its command has a placeholder for each node of one. */
+function moreVotersRemedy(topology: Topology): Remedy {
+  const seeds = seedsOf(topology);
+  if (mastersOf(topology).filter((master) => master.slotCount > 0 || isUp(master)).length >= fewestMasters)
+    return inspect(
+      'Give slots to the empty masters',
+      commandLine`trib rebalance ${seeds} --use-empty-masters`,
+    );
+  const replicas = Math.max(...slotHolders(topology).map(({ id }) => replicasOf(topology, id).length));
+  const shard = Array.from({ length: 1 + replicas }, () => 'NEW_HOST:PORT').join();
+  return inspect(
+    `Add shards until there are ${fewestMasters}`,
+    commandLine`trib scale ${seeds} --add ${shard} --replicas ${replicas}`,
+  );
 }
 
 /** For masters that crowd in one place. The finding has its own remedy if failovers can end the risk. */

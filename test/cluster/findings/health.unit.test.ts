@@ -186,3 +186,13 @@ it('accepts the silence of a master that pings rarely', () => {
     [],
   );
 });
+
+it('advises slots for empty masters only if that makes three voters', () => {
+  const shard = [
+    { number: 1, slots: '0-16383' },
+    { number: 2, replicaOf: 1 },
+  ];
+  const cureWith = (...empty: Member[]) => only(clusterOf([...shard, ...empty]), 'no-failover-majority').cure;
+  expect(cureWith({ number: 3 })).toContain('--add NEW_HOST:PORT,NEW_HOST:PORT --replicas 1');
+  expect(cureWith({ number: 3 }, { number: 4 })).toContain('--use-empty-masters');
+});

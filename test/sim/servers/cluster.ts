@@ -19,6 +19,8 @@ export interface Settings {
   readonly config?: Readonly<Record<string, string>>;
   /** The nodes take turns among this many hosts, from 127.0.0.1 on. Default: 1. */
   readonly hosts?: number;
+  /** Returns the host of a node, counted from 0, if the nodes are not to take turns. */
+  readonly hostOf?: (index: number) => number;
 }
 
 const firstPort = 7000;
@@ -34,6 +36,7 @@ export class Cluster {
   /** Where trib/testing is quicker than a server by default, the nodes have the server's defaults. */
   private constructor(world: World, settings: Settings) {
     const { count, version, nodeTimeoutMs, hasAof, databases, config, hosts = 1 } = settings;
+    const { hostOf = (index) => index % hosts } = settings;
     this.#world = world;
     this.nodeTimeoutMs = nodeTimeoutMs;
     this.databases = databases;
@@ -56,7 +59,7 @@ export class Cluster {
     const ports = Array.from({ length: count }, (_, index) => firstPort + index);
     this.all = ports.map(
       (port, index) =>
-        new Server(world, { ...options, port, clusterPort: port + 10_000 }, `127.0.0.${1 + (index % hosts)}`),
+        new Server(world, { ...options, port, clusterPort: port + 10_000 }, `127.0.0.${1 + hostOf(index)}`),
     );
   }
 
