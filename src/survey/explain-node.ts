@@ -23,6 +23,8 @@ const adviceTimeoutMs = 2000;
 export interface NodeUse {
   /** Returns the same command for a member that is gone. It is absent if the command needs a live node. */
   readonly forGone?: (id: string) => string;
+  /** Has the steps to take instead, by ID, for members that are gone and that the command would refuse. */
+  readonly insteadFor?: ReadonlyMap<string, readonly string[]>;
   /** These flags of `trib add-node` give a new node the role that the command needs. */
   readonly joinsWith?: readonly string[];
 }
@@ -44,7 +46,7 @@ function waysToMember(
   topology: Topology,
   word: string,
   outsider: NodeView | undefined,
-  { forGone, joinsWith }: NodeUse,
+  { forGone, insteadFor, joinsWith }: NodeUse,
 ): Hint {
   const seeds = seedsOf(topology);
   if (outsider !== undefined && knowsMembers(topology, outsider)) {
@@ -67,7 +69,13 @@ function waysToMember(
     return [...known, ...adviceAbout(topology, ...holders)];
   if (forGone !== undefined && lost.length > 0) {
     const aim = 'A dead node loses its address when a new server answers there. Name it by its ID:';
-    return [...known, ...forEachId(aim, lost, forGone)];
+    const accepted = lost.filter(({ id }) => !insteadFor?.has(id));
+    const ways = lost.map(({ id }) => insteadFor?.get(id)).filter((steps) => steps !== undefined);
+    const instead = ways.flatMap((steps, at): (string | HintPart)[] =>
+      at === 0 && accepted.length === 0 ? [...steps] : steps.map(asAlternative),
+    );
+    const why = asState('A dead master has lost its address, and the nodes do not show its shard.');
+    return [...known, ...(accepted.length === 0 ? [why] : forEachId(aim, accepted, forGone)), ...instead];
   }
   if (outsider === undefined) return nearestHint(topology, word);
   const isNew = isAlone({ view: outsider });

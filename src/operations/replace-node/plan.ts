@@ -88,6 +88,15 @@ function awaitsPlaceOf(old: ClusterNode, newcomer: Newcomer, topology: Topology)
 }
 
 function unknownSuccessor(topology: Topology, old: ClusterNode, node: ClusterNode): TribError {
+  return new TribError(
+    'unsafe',
+    `${argumentFor(old)} is a dead master without slots, and the nodes do not show which master has replaced it.`,
+    { unchanged: true, hint: stepsWithoutSuccessor(topology, old, nameOfNode(node)).join('\n') },
+  );
+}
+
+/** Advises what to do in place of replacing a dead master whose shard is unknown. */
+export function stepsWithoutSuccessor(topology: Topology, old: ClusterNode, newName: string): string[] {
   const seeds = seedsOf(topology);
   const countOf = ({ id }: ClusterNode): number => replicasOf(topology, id).filter(isUp).length;
   // A dead replica will get a substitute of its own.
@@ -96,17 +105,10 @@ function unknownSuccessor(topology: Topology, old: ClusterNode, node: ClusterNod
     (a, b) => countOf(a) - countOf(b) || listedOf(a) - listedOf(b),
   );
   const master = neediest === undefined ? [] : ['--master-id', nameOfNode(neediest)];
-  return new TribError(
-    'unsafe',
-    `${argumentFor(old)} is a dead master without slots, and the nodes do not show which master has replaced it.`,
-    {
-      unchanged: true,
-      hint: [
-        `Give the new node to the master with the fewest replicas: ${advice`trib add-node ${nameOfNode(node)} ${seeds} --replica ${master} --copy-setup`}`,
-        `Then remove the dead one: ${advice`trib del-node ${seeds} ${old.id}`}`,
-      ].join('\n'),
-    },
-  );
+  return [
+    `Give the new node to the master with the fewest replicas: ${advice`trib add-node ${newName} ${seeds} --replica ${master} --copy-setup`}`,
+    `Then remove the dead one: ${advice`trib del-node ${seeds} ${old.id}`}`,
+  ];
 }
 
 /** With the new node the shard has a spare replica. The cluster gives one of these to a master that has none. */

@@ -5,11 +5,12 @@ import { findProblems } from '../../cluster/findings/health.ts';
 import type { Successor } from '../../cluster/model/node-state.ts';
 import { mayBeReplaced } from '../../cluster/model/node-state.ts';
 import type { Topology } from '../../cluster/model/topology.ts';
-import { type ClusterNode, nodeById } from '../../cluster/model/topology.ts';
+import { type ClusterNode, hasAddress, nodeById } from '../../cluster/model/topology.ts';
 import { seedsOf } from '../../cluster/remedies/remedy.ts';
 import type { TribEvent } from '../../context/events.ts';
 import type { SeededOptions } from '../../context/options.ts';
 import { commandLine } from '../../core/advice.ts';
+import { filterAsync } from '../../core/collections.ts';
 import { runRequest } from '../../engine/requests/run-request.ts';
 import {
   continueEarlier,
@@ -31,7 +32,7 @@ import { pinnable } from '../../steps/replica-migration.ts';
 import { nodeNamed, nodesNamed } from '../../survey/named-node.ts';
 import { askSuccessor } from '../../survey/successor.ts';
 import { surveyNewcomer, withoutTraces } from '../add-node/newcomer.ts';
-import { mayMigrate, planReplaceNode } from './plan.ts';
+import { mayMigrate, planReplaceNode, stepsWithoutSuccessor } from './plan.ts';
 
 export interface ReplaceNodeOptions extends SeededOptions {
   /** The address of the empty node that takes the place of the old one. */
@@ -58,6 +59,7 @@ export function replaceNode(options: ReplaceNodeOptions): AsyncGenerator<TribEve
     const old = await nodeNamed(pool, topology, word, {
       forGone: (id) =>
         commandLine`trib replace-node ${seedsOf(topology)} ${id} ${formatAddress(options.newNode)}`,
+      insteadFor: await stepsForUnplaced(start, options.newNode, pool),
     });
     const oldId = old.id;
     const successor = mayBeReplaced(topology, old) ? await findSuccessor(old, start, pool) : 'none';
@@ -84,6 +86,23 @@ async function isOnlyRemovalLeft(
   const member = nodeById(actual, stepsOf(saved.steps, 'join')[0]?.node.id ?? '');
   if (member === undefined) return false;
   return member.slotCount > 0 || (await nodesNamed(pool, actual, oldWord)).length === 0;
+}
+
+/** Returns other advice, by ID, for the dead masters without an address that the planner would refuse. */
+async function stepsForUnplaced(
+  start: Start,
+  newNode: Address,
+  pool: ClientPool,
+): Promise<Map<string, string[]>> {
+  const { projected: topology } = start;
+  const lost = topology.nodes.filter((node) => !hasAddress(node) && mayBeReplaced(topology, node));
+  const unplaced = await filterAsync(
+    lost,
+    async (node) => (await findSuccessor(node, start, pool)) === 'unknown',
+  );
+  return new Map(
+    unplaced.map((node) => [node.id, stepsWithoutSuccessor(topology, node, formatAddress(newNode))]),
+  );
 }
 
 /** The plan of an earlier run knows the shard of a dead master even if the nodes do not show it. */
