@@ -1,6 +1,7 @@
 /** A master that continues the replication history of another shard. */
 import { expect, it } from 'vitest';
 import type { ClientPool } from '../../src/client/pool.ts';
+import type { Finding } from '../../src/cluster/findings/finding.ts';
 import { parseInfo } from '../../src/protocol/text/info.ts';
 import { misledMasters } from '../../src/survey/misled-masters.ts';
 import { type Member, threeAndThree, topologyOf, viewOf } from '../helpers/fakes/views.ts';
@@ -57,5 +58,31 @@ it('is an error if that history is of a blank server', async () => {
   const outsiders = topologyOf([{ ...view, replication: { ...view.replication, id: 'blank' } }]).nodes;
   expect(await misledMasters(poolWith([votes]), { ...cluster, outsiders })).toMatchObject([
     { cure: expect.stringContaining('trib add-node 127.0.0.1:7009') },
+  ]);
+});
+
+const commandsOf = ([found]: readonly Finding[]) => found?.remedies?.map(({ command }) => command);
+
+it('is ended by a failover to a replica of that master', async () => {
+  expect(commandsOf(await findingsFor('of 2', [votes]))).toEqual([
+    'trib restore FILE 127.0.0.1:7001 --range 0-5460',
+    'trib failover 127.0.0.1:7001 127.0.0.1:7004',
+  ]);
+});
+
+it('is advised a new replica before the failover if the master has none', async () => {
+  const members = threeAndThree.filter(({ number }) => number !== 4);
+  const findings = await findingsFor('of 2', [votes], members);
+  expect(commandsOf(findings)?.slice(1)).toEqual([
+    'trib add-node NEW_HOST:PORT 127.0.0.1:7001 --replica --master-id 127.0.0.1:7001',
+    'trib failover 127.0.0.1:7001 NEW_HOST:PORT',
+  ]);
+  // A command with a placeholder cannot be run as it is.
+  expect(findings[0]?.remedies?.map(({ action }) => action)).not.toContain('run');
+});
+
+it('is ended by one failover if two masters continue the same history', async () => {
+  expect(commandsOf(await findingsFor('of 9', [votes], threeAndThree, [1, 2]))?.slice(2)).toEqual([
+    'trib failover 127.0.0.1:7001 127.0.0.1:7004',
   ]);
 });
