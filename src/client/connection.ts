@@ -7,6 +7,7 @@ import type { Socket } from 'node:net';
 import RedisParser from 'redis-parser';
 import type { Clock, Timer } from '../core/clock.ts';
 import { messageOf, TribError } from '../core/errors.ts';
+import type { Hint } from '../core/hint.ts';
 import { nextTurn } from '../core/real-time.ts';
 import { quotedInput } from '../core/secrets.ts';
 import { type Address, formatAddress } from '../protocol/text/addresses.ts';
@@ -27,7 +28,7 @@ import {
 } from './command.ts';
 import { type DialOptions, dial, reset } from './dial.ts';
 import { readPackedScan } from './scan-page.ts';
-import { certificateOf, isOfPublicAuthority, isServerOnly, tlsFailure } from './tls.ts';
+import { certificateOf, isOfPublicAuthority, isServerOnly, tlsFailure, tlsGuess } from './tls.ts';
 
 /** The output of redis-parser. Errors inside arrays, as in replies of EXEC, have a class of the parser. */
 type Parsed = Buffer | number | string | null | Error | Parsed[];
@@ -231,10 +232,7 @@ export class Connection {
         undefined,
         proxy,
       );
-    const hint =
-      tls === undefined
-        ? 'If the port is one for TLS, give --tls.'
-        : 'If the node asks for a certificate, give --cert and --key.';
+    const hint = tls === undefined ? tlsGuess : 'If the node asks for a certificate, give --cert and --key.';
     if (this.#hasReplied) return lost(this.address, reason, undefined, proxy);
     return Object.assign(lost(this.address, reason, hint, proxy), { unanswered: this.address });
   }
@@ -302,7 +300,7 @@ function replyTimeout(address: Address, first: Command, timeoutMs: number): Trib
   return new TribError('timeout', message, { node: formatAddress(address) });
 }
 
-export function lost(address: Address, reason: string, hint?: string, proxy?: Address): ConnectionLost {
+export function lost(address: Address, reason: string, hint?: Hint, proxy?: Address): ConnectionLost {
   const way = proxy === undefined ? '' : ` through the proxy ${formatAddress(proxy)}`;
   const message = `The connection to ${formatAddress(address)}${way} was lost: ${reason}.`;
   return new ConnectionBroke(message, { node: formatAddress(address), hint });

@@ -122,8 +122,9 @@ export function dialProxy(proxy: Address, clock: Clock, { connectTimeoutMs }: Di
   return openSocket(proxy, clock, connectTimeoutMs).catch((error: TribError) => {
     const Failure = isRefused(error) ? ProxyRefuses : ConnectionLost;
     const why = error.cause instanceof Error ? reasonOf(error.cause) : noAnswer(connectTimeoutMs);
+    const hint = error.parts.includes(addressQuestion) ? proxyHint : error.hint;
     // Without its cause and its reason, since it says nothing about a node.
-    throw new Failure(`Cannot connect to the proxy ${formatAddress(proxy)}: ${why}.`, { hint: proxyHint });
+    throw new Failure(`Cannot connect to the proxy ${formatAddress(proxy)}: ${why}.`, { hint });
   });
 }
 
@@ -153,10 +154,11 @@ function openSocket(
     });
     const onError = (error: Error): void =>
       fail(
-        tlsFailure(address, error, shown) ?? unreachable(address, reasonOf(error), unreachableHint, error),
+        tlsFailure(address, error, shown) ??
+          unreachable(address, reasonOf(error), hintFor(error, tls), error),
       );
     // A node that rejects a handshake may close the socket without an error.
-    const onClose = (): void => fail(unreachable(address, 'it closed the connection', plainPortHint));
+    const onClose = (): void => fail(unreachable(address, 'it closed the connection', closedHandshakeHint));
     const onAbort = (): void => fail(unreachable(address, 'the attempt was ended here'));
     signal?.addEventListener('abort', onAbort);
     socket.once('error', onError);
@@ -171,8 +173,30 @@ function openSocket(
   });
 }
 
-const addressQuestion: HintPart = { text: 'Is the node running, and is this its client port?', role: 'step' };
+export const addressQuestion: HintPart = {
+  text: 'Is the node running, and is this its client port?',
+  role: 'step',
+};
 const unreachableHint: Hint = [addressQuestion];
+const nameQuestion: HintPart = {
+  text: 'Check the spelling of the host name, and that this machine can resolve it.',
+  role: 'step',
+};
+const routeQuestion: HintPart = {
+  text: 'Is the host up, and in a network that this machine can reach?',
+  role: 'step',
+};
+const firewallQuestion: HintPart = {
+  text: 'Is the host up, and does its firewall let this machine reach the port?',
+  role: 'step',
+};
+
+/** Asks about a port that closes each connection without a reply. */
+export const forwardQuestion: HintPart = {
+  text: 'Something accepts connections there, and closes them. Is this the client port? If it is forwarded, is the node behind it running?',
+  role: 'step',
+};
+const closedHandshakeHint: Hint = [forwardQuestion, asAlternative(plainPortHint)];
 
 /** Suggests the bind setting as the cause if a node on another host has refused every connection. */
 export const bindQuestion: HintPart = asAlternative(
@@ -181,10 +205,16 @@ export const bindQuestion: HintPart = asAlternative(
 
 /** True for the part of a hint that suspects a wrong address. It is of no use once the node has answered there. */
 export function doubtsAddress(part: HintPart): boolean {
-  return part === addressQuestion || part === bindQuestion || part === tunnelQuestion;
+  const questions = [addressQuestion, nameQuestion, routeQuestion, firewallQuestion, forwardQuestion];
+  return [...questions, bindQuestion, tunnelQuestion].includes(part);
 }
 
-function unreachable(address: Address, why: string, hint = unreachableHint, cause?: Error): ConnectionLost {
+function unreachable(
+  address: Address,
+  why: string,
+  hint: Hint = unreachableHint,
+  cause?: Error,
+): ConnectionLost {
   // A reset can arrive before the socket has reported that it is connected.
   const Failure = codeOf(cause) === 'ECONNRESET' ? ConnectionBroke : ConnectionLost;
   const reason = codeOf(cause) === 'ECONNREFUSED' ? 'connection-refused' : 'unreachable';
@@ -199,7 +229,7 @@ export function isRefused({ reason }: TribError): boolean {
 
 /** The connection or its TLS handshake timed out. `connecting`: there is no TCP connection yet. */
 function connectTimeout(address: Address, timeoutMs: number, connecting: boolean): ConnectionLost {
-  if (connecting) return unreachable(address, noAnswer(timeoutMs));
+  if (connecting) return unreachable(address, noAnswer(timeoutMs), firewallQuestion);
   return unreachable(address, `no word of TLS within ${timeoutMs} ms`, plainPortHint);
 }
 
@@ -207,16 +237,27 @@ function noAnswer(timeoutMs: number): string {
   return `no answer within ${timeoutMs} ms`;
 }
 
-const reasons: Readonly<Record<string, string>> = {
-  ECONNREFUSED: 'connection refused',
-  ENOTFOUND: 'unknown host name',
-  EAI_AGAIN: 'unknown host name',
-  EHOSTUNREACH: 'no route to the host',
-  ENETUNREACH: 'no route to the host',
+/** By error code: the cause in words, and what to check for it. */
+const causes: Readonly<Record<string, readonly [reason: string, question: HintPart]>> = {
+  ECONNREFUSED: ['connection refused', addressQuestion],
+  ENOTFOUND: ['unknown host name', nameQuestion],
+  EAI_AGAIN: ['unknown host name', nameQuestion],
+  EHOSTUNREACH: ['no route to the host', routeQuestion],
+  ENETUNREACH: ['no route to the host', routeQuestion],
+  ETIMEDOUT: ['no answer', firewallQuestion],
+  ECONNRESET: ['it closed the connection', forwardQuestion],
 };
 
+/** A name with several addresses fails with one error per address. */
+function firstOf(error: Error): unknown {
+  return error instanceof AggregateError ? error.errors[0] : error;
+}
+
 function reasonOf(error: Error): string {
-  // A name with several addresses fails with one error per address.
-  const [first] = error instanceof AggregateError ? error.errors : [error];
-  return reasons[codeOf(first)] ?? messageOf(first);
+  return causes[codeOf(firstOf(error))]?.[0] ?? messageOf(firstOf(error));
+}
+
+function hintFor(error: Error, tls: TlsSettings | undefined): Hint {
+  const question = causes[codeOf(firstOf(error))]?.[1] ?? addressQuestion;
+  return question === forwardQuestion && tls !== undefined ? closedHandshakeHint : question;
 }

@@ -30,9 +30,10 @@ export async function openTunnel(
       timeout: timeoutMs,
     });
   } catch (error) {
+    const isMute = socket.bytesRead === 0;
     socket.destroy();
     // Do not attach the library's error: it contains the password.
-    throw failure(messageOf(error), formatAddress(proxy), formatAddress(address), timeoutMs);
+    throw failure(messageOf(error), formatAddress(proxy), formatAddress(address), timeoutMs, isMute);
   }
 }
 
@@ -41,7 +42,14 @@ export const tunnelQuestion: HintPart = {
   role: 'step',
 };
 
-function failure(message: string, proxy: string, node: string, timeoutMs: number): TribError {
+/** `isMute`: the proxy has not answered the greeting, so it has not tried to reach the node. */
+function failure(
+  message: string,
+  proxy: string,
+  node: string,
+  timeoutMs: number,
+  isMute: boolean,
+): TribError {
   if (/authentication/i.test(message))
     return new TribError('auth', `The proxy ${proxy} refused the login.`, {
       hint: 'Write it as socks5://USER:PASSWORD@HOST:PORT.',
@@ -56,6 +64,6 @@ function failure(message: string, proxy: string, node: string, timeoutMs: number
         .toLowerCase() ?? 'the proxy closed the connection');
   return new ConnectionLost(`Cannot connect to ${node} through the proxy ${proxy}: ${reason}.`, {
     node,
-    hint: [tunnelQuestion],
+    hint: isMute ? 'Is this the port of a SOCKS5 proxy? It does not answer as one.' : [tunnelQuestion],
   });
 }

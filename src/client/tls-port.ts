@@ -7,15 +7,15 @@ import type { Clock } from '../core/clock.ts';
 import { TribError } from '../core/errors.ts';
 import { withFlag } from '../core/hint.ts';
 import { asFailure, ConnectionBroke } from './command.ts';
-import { dial } from './dial.ts';
+import { dial, forwardQuestion } from './dial.ts';
 import type { ClientOptions } from './options.ts';
-import { tlsSettings } from './tls.ts';
+import { tlsGuess, tlsSettings } from './tls.ts';
 
 const handshakeMs = 2000;
 
 /**
  * If a connection without TLS has caused the error, tries a handshake. Throws a TribError if the port speaks
- * TLS.
+ * TLS, or closes that connection too: --tls then cannot help.
  */
 export async function refuseTlsPort(error: TribError, clock: Clock, options: ClientOptions): Promise<void> {
   const address = options.tls === undefined ? silentPortOf(error) : undefined;
@@ -23,7 +23,11 @@ export async function refuseTlsPort(error: TribError, clock: Clock, options: Cli
   // Nothing is sent after the handshake, so any certificate will do.
   const probing = { ...options, tls: tlsSettings({ verify: false }), connectTimeoutMs: handshakeMs };
   const answer = await dial(address, clock, probing).catch(asFailure);
-  if (answer instanceof TribError) return;
+  if (answer instanceof TribError) {
+    if (!answer.parts.includes(forwardQuestion) || !error.parts.includes(tlsGuess)) return;
+    const hint = error.parts.map((part) => (part === tlsGuess ? forwardQuestion : part));
+    throw new TribError(error.code, error.message, { ...error.asCause, hint });
+  }
   answer.on('error', () => {}).destroy();
   const hint = withFlag('The port speaks TLS. Add --tls.', '--tls');
   throw new TribError(error.code, error.message, { reason: 'tls-failed', hint, cause: error });

@@ -18,7 +18,7 @@ import {
 } from 'node:tls';
 import { messageOf, TribError } from '../core/errors.ts';
 import { codeOf } from '../core/file-errors.ts';
-import { orWithFlag } from '../core/hint.ts';
+import { type HintPart, orWithFlag } from '../core/hint.ts';
 import { type Address, formatAddress } from '../protocol/text/addresses.ts';
 import type { Validity } from '../protocol/text/validity.ts';
 import { chainOf, firstToEnd } from './certificate-dates.ts';
@@ -189,6 +189,9 @@ export function tlsFailure(
 export function isTlsFailure({ reason }: TribError): boolean {
   return reason === 'tls-failed';
 }
+
+/** Suggests TLS as the cause if a port closes a plain connection without a reply. */
+export const tlsGuess: HintPart = { text: 'If the port is one for TLS, give --tls.', role: 'step' };
 
 export const plainPortHint = 'Is the port one for TLS? Without --tls, trib connects in plain text.';
 

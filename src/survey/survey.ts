@@ -1,7 +1,7 @@
 /** Surveys a cluster: queries all nodes concurrently and merges their views into one topology. Only reads. */
 
 import { ConnectionBroke, ifFailed, ifThrown, isTemporary, ProtectedMode } from '../client/command.ts';
-import { bindQuestion } from '../client/dial.ts';
+import { addressQuestion } from '../client/dial.ts';
 import type { ClientPool } from '../client/pool.ts';
 import { OtherServer } from '../client/proof.ts';
 import { areOfClones } from '../cluster/model/clones.ts';
@@ -11,6 +11,7 @@ import { isAlone } from '../cluster/model/node-state.ts';
 import { hasAddress, lineIn, type NodeView, type Silence, type Topology } from '../cluster/model/topology.ts';
 import { filterAsync } from '../core/collections.ts';
 import { messageOf, TribError } from '../core/errors.ts';
+import type { Hint } from '../core/hint.ts';
 import { shortId } from '../core/short-id.ts';
 import { refuseSameIds } from '../plan/same-ids.ts';
 import { type Address, formatAddress, sameAddress } from '../protocol/text/addresses.ts';
@@ -213,13 +214,18 @@ async function askSeeds(pool: ClientPool, seeds: readonly Address[], options: Op
   if (lone !== undefined) return lone;
   throw new TribError('connect', `No node answers. ${[...new Set(failures.map(messageOf))].join(' ')}`, {
     cause: failures.find((error) => error instanceof ConnectionBroke),
-    hint: failures.find((error) => error instanceof ProtectedMode)?.hint ?? [
-      'Check that the nodes are running, and that the ports are their client ports.',
-      ...(failures.some((error) => error instanceof TribError && error.parts.includes(bindQuestion))
-        ? [bindQuestion]
-        : []),
-    ],
+    hint: failures.find((error) => error instanceof ProtectedMode)?.hint ?? adviceForAll(failures),
   });
+}
+
+/** Returns the advice for each cause once. */
+function adviceForAll(failures: readonly unknown[]): Hint {
+  const parts = failures.filter(isTemporary).flatMap((error) => error.parts);
+  const distinct = [...new Map(parts.map((part) => [part.text, part])).values()];
+  const forRefused = 'Check that the nodes are running, and that the ports are their client ports.';
+  return parts.length === 0
+    ? forRefused
+    : distinct.map((part) => (part === addressQuestion ? forRefused : part));
 }
 
 async function askSeed(pool: ClientPool, seed: Address, options: Options): Promise<NodeView> {

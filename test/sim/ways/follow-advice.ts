@@ -158,7 +158,7 @@ async function follow(scene: Scene, { text, commands }: Answer, typed: string): 
         )),
       );
   }
-  if (down.length > 0 && /\b[Ss]tart (?!over)|Is the node running/.test(text)) {
+  if (down.length > 0 && /\b[Ss]tart (?!over)|Is the node running|Is the host up/.test(text)) {
     for (const node of down) await node.boot();
     done.push('start');
   }
