@@ -15,9 +15,8 @@ import { surviveHangup } from './cli/process/interrupts.ts';
 import { exitAfterOutput, guardStreams } from './cli/process/standard-streams.ts';
 import { modeOfWords } from './cli/session.ts';
 import { commandFirst, meantCommands, phraseHint } from './cli/usage/habits.ts';
-import { advice } from './core/advice.ts';
+import { advice, asAlternative, joinText, say } from './core/advice.ts';
 import { exitCodes, TribError } from './core/errors.ts';
-import { asAlternative } from './core/hint.ts';
 import { hideSecrets, quotedInput } from './core/secrets.ts';
 import { commands } from './operations/index.ts';
 
@@ -114,8 +113,8 @@ function unknownCommand(name: string, next?: string): TribError {
   const question =
     ofClient ??
     phraseHint(name, next) ??
-    (meant.length === 0 ? undefined : `Did you mean ${meant.join(' or ')}?`);
-  const seeHelp = `See: ${advice`trib --help`}`;
+    (meant.length === 0 ? undefined : say`Did you mean ${joinText(meant, ' or ')}?`);
+  const seeHelp = say`See: ${advice`trib --help`}`;
   // The value of a flag may be a password.
   const message = name.startsWith('-') ? 'Missing COMMAND.' : `Unknown command ${quotedInput(name)}.`;
   return new TribError('usage', message, {

@@ -2,10 +2,11 @@
  * Recognises append only files, so that a restore never takes their snapshot for the whole data. The commands after
  * the snapshot need a server to replay them; the refusal has the shell commands for that.
  */
+
 import { readdir, readFile, stat } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { ifThrown } from '../client/command.ts';
-import { scriptLines } from '../core/advice.ts';
+import { joinText, say, scriptLines, type Text } from '../core/advice.ts';
 import { TribError } from '../core/errors.ts';
 import { ifSystemError } from '../core/expected-errors.ts';
 import { codeOf, reasonOf } from '../core/file-errors.ts';
@@ -113,8 +114,8 @@ function failOnPart(part: string): (error: unknown) => never {
   };
 }
 
-function notRestored(message: string, remedy: string): TribError {
-  return new TribError('unsafe', message, { hint: `Nothing was restored. ${remedy}` });
+function notRestored(message: string, remedy: Text): TribError {
+  return new TribError('unsafe', message, { hint: say`Nothing was restored. ${remedy}` });
 }
 
 function incomplete(message: string): TribError {
@@ -145,16 +146,16 @@ export async function needsReplay(stem: string, parts: readonly string[]): Promi
 export async function hasBoth(snapshot: string, { stem, parts }: AppendOnly): Promise<TribError> {
   return notRestored(
     `${snapshot} may lack writes that are in the append only file (AOF) ${stem}.`,
-    `To restore only the snapshot, name that file instead of its folder.\n${await howToConvert(parts)}`,
+    say`To restore only the snapshot, name that file instead of its folder.\n${await howToConvert(parts)}`,
   );
 }
 
 /** Servers of all versions load the parts as one file. This one has no TCP port for clients and works on a copy. */
-async function howToConvert(parts: readonly string[]): Promise<string> {
+async function howToConvert(parts: readonly string[]): Promise<Text> {
   const needsSlots = (part: string) => deletesSlots(part).catch(failOnPart(part));
   const needsCluster = (await Promise.all(parts.map(needsSlots))).includes(true);
   const mode = needsCluster ? ' --cluster-enabled yes --bind 127.0.0.1 --cluster-port 29999' : '';
-  return [
+  return joinText([
     'To convert the AOF, run this with the server and modules that wrote it:',
     ...scriptLines(
       `d=$(mktemp -d) && mkdir "$d/aof" && ${printCommand(parts)} > "$d/aof/appendonly.aof" && {`,
@@ -163,7 +164,7 @@ async function howToConvert(parts: readonly string[]): Promise<string> {
       '  kill $! && mv "$d/aof/dump.rdb" "$d"; }',
     ),
     'Then run: trib restore "$d/dump.rdb" HOST:PORT',
-  ].join('\n');
+  ]);
 }
 
 const slotDeletion = /\r\n(?:TRIMSLOTS|CLUSTER\r\n\$9\r\nFLUSHSLOT)\r\n/i;

@@ -1,7 +1,7 @@
 /** Checks that the files of a folder are those of one backup, and cover every slot exactly once. Pure. */
 
+import { joinText, orWithFlag } from '../core/advice.ts';
 import { TribError } from '../core/errors.ts';
-import { orWithFlag } from '../core/hint.ts';
 import { SLOT_COUNT } from '../protocol/slots/key-slot.ts';
 import { formatRanges, type SlotRange, SlotSet } from '../protocol/slots/slot-set.ts';
 import type { Description, SavedShard } from './description.ts';
@@ -40,7 +40,7 @@ export function checkCoverage(
   if (gaps.length === 0 || partial) return gaps;
   const remedy = absent.length > 0 ? `Put what is missing into ${dir}.` : 'Use a complete backup.';
   // A file that backup.json lists and that is gone counts as damage.
-  throw new TribError(absent[0]?.expected === undefined ? 'unsafe' : 'failed', gaps.join('\n'), {
+  throw new TribError(absent[0]?.expected === undefined ? 'unsafe' : 'failed', joinText(gaps), {
     unchanged: true,
     hint: orWithFlag(`${remedy} To use the keys that are there, add --partial.`, '--partial'),
   });

@@ -9,6 +9,7 @@ import {
   namesOfIndexes,
   warningOfGap,
 } from '../cluster/checks/search-indexes.ts';
+import type { Text } from '../core/advice.ts';
 import { groupBy } from '../core/collections.ts';
 import { counted } from '../core/counted.ts';
 import type { FoundFile } from '../plan/steps/restore-files.ts';
@@ -20,7 +21,7 @@ export async function askLeftOut(
   files: readonly FoundFile[],
   masters: readonly Peer[],
   pool: ClientPool,
-): Promise<string[]> {
+): Promise<Text[]> {
   const all = files.flatMap(({ file, moduleData = [] }) => moduleData.map((data) => ({ ...data, file })));
   const unnamed = groupBy(
     all.filter(({ indexes }) => indexes === undefined),

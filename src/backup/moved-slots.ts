@@ -4,9 +4,9 @@
  */
 
 import { basename } from 'node:path';
+import { orWithFlag } from '../core/advice.ts';
 import { counted } from '../core/counted.ts';
 import { TribError } from '../core/errors.ts';
-import { orWithFlag } from '../core/hint.ts';
 import { NODES_FILE } from '../plan/backup-manifest.ts';
 import { SlotSet } from '../protocol/slots/slot-set.ts';
 import { slotsInBrief } from './coverage.ts';

@@ -1,9 +1,8 @@
 /** Refuses a file that only a newer server can read, and names the way to use it. */
 
 import { basename } from 'node:path';
-import { advice, scriptLines } from '../core/advice.ts';
+import { advice, asAlternative, joinText, say, scriptLines } from '../core/advice.ts';
 import { TribError } from '../core/errors.ts';
-import { asAlternative } from '../core/hint.ts';
 import { shellWord } from '../core/shell-words.ts';
 import { beginsCompressed, familyOfVersion } from '../protocol/rdb/version.ts';
 import { FORMAT_BYTES, packedFormatOf, printCommand, readBytesAt } from './file-contents.ts';
@@ -33,16 +32,16 @@ function needsServer(message: string, file: string, server: string): TribError {
   const source = `127.0.0.1:${port}`;
   const copy = file.endsWith('.gz') ? `${printCommand([file])} >` : `cp ${shellWord(file)}`;
   const hint = [
-    [
+    joinText([
       'Use a newer trib, or load the file into a server with the version and modules that wrote it:',
       ...scriptLines(
         `d=$(mktemp -d) && ${copy} "$d/dump.rdb" && ${server} --dir "$d" --bind 127.0.0.1 --port ${port}`,
       ),
-    ].join('\n'),
-    `To copy it into an empty cluster, even an older one, run: ${advice`trib sync HOST:PORT --from ${source} --once`}`,
-    asAlternative(`To compare it with a cluster, run: ${advice`trib verify HOST:PORT --from ${source}`}`),
+    ]),
+    say`To copy it into an empty cluster, even an older one, run: ${advice`trib sync HOST:PORT --from ${source} --once`}`,
+    asAlternative(say`To compare it with a cluster, run: ${advice`trib verify HOST:PORT --from ${source}`}`),
     asAlternative(
-      `If the backup has several files, load each in turn and add it to a cluster of that version: ${advice`trib import HOST:PORT --from ${source} --copy`}`,
+      say`If the backup has several files, load each in turn and add it to a cluster of that version: ${advice`trib import HOST:PORT --from ${source} --copy`}`,
     ),
     asAlternative(
       'An import leaves out function libraries. That cluster can then be the source of the first two commands.',

@@ -8,10 +8,11 @@ import type { Topology } from '../cluster/model/topology.ts';
 import { type Finished, note, type TribEvent, unchanged, warning } from '../context/events.ts';
 import { JobProgress } from '../context/jobs/job-progress.ts';
 import type { SeededOptions } from '../context/options.ts';
+import { adviceKey, paragraphsOf, type Text } from '../core/advice.ts';
 import { systemClock } from '../core/clock.ts';
 import { roughly } from '../core/duration.ts';
-import { exitCodes, messageOf, TribError } from '../core/errors.ts';
-import { paragraphsOf } from '../core/hint.ts';
+import { exitCodes, TribError, textOfError } from '../core/errors.ts';
+import { remediesFor } from '../core/render.ts';
 import { Semaphore } from '../core/semaphore.ts';
 import { outsiderWarnings } from '../engine/listed-outsiders.ts';
 import type { RunOutcome } from '../engine/outcome/outcome.ts';
@@ -23,7 +24,7 @@ import type { Cost } from '../plan/reports.ts';
 import { kindOf } from '../plan/steps/kinds.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
 import { Pace } from '../throttle/pace.ts';
-import { hintWithAccess, messageWithAccess } from './access/advised-access.ts';
+import { readerOf, textWithAccess } from './access/advised-access.ts';
 import { approvesAll } from './access/environment.ts';
 import type { Words } from './endings/completed.ts';
 import { arrange } from './endings/ending.ts';
@@ -106,7 +107,7 @@ export class Runner {
   #hasSurveyed = false;
   #hasSavedPlan = false;
   /** A pipe gets them last, where a success would be read. */
-  #doubts: string[] = [];
+  #doubts: Text[] = [];
   /** What an interruption has left. Whether the journal of its move stays is known only at the end. */
   #left: readonly Step[] | undefined;
 
@@ -122,7 +123,7 @@ export class Runner {
       texts: output.stop,
       show: (text) => {
         this.#view.pause();
-        session.writeError(`${text}\n`);
+        session.printError(text);
       },
       showEnd: (message) => this.#writeEnding(wordsOfStop(this.#run, this.#record.left, message)),
       beforeExit: (name) => {
@@ -193,8 +194,8 @@ export class Runner {
       }
     } catch (error) {
       // The error repeats most doubts.
-      const repeated = new Set(paragraphsOf(messageOf(error)));
-      this.#doubts = this.#doubts.filter((doubt) => !repeated.has(doubt));
+      const repeated = new Set(paragraphsOf(textOfError(error)).map(adviceKey));
+      this.#doubts = this.#doubts.filter((doubt) => !repeated.has(adviceKey(doubt)));
       record.sawError(error);
       if (record.isDone) this.#removePlan();
       throw await this.#explained(this.#setup.reword?.(error) ?? error);
@@ -265,7 +266,7 @@ export class Runner {
     if (words === undefined) return;
     const { state } = this.#record;
     const { sides, names } = this.#session;
-    const [message, hint] = [messageWithAccess(words.message, sides), hintWithAccess(words.hint, sides)];
+    const [message, hint] = [textWithAccess(words.message, sides), remediesFor(readerOf(sides), words.hint)];
     this.#view.pause();
     if (this.#changesCluster)
       writeEnding(arrange(message, hint, state.data), state.keyNames, undefined, names);
@@ -284,7 +285,7 @@ export class Runner {
     const code = name === 'SIGINT' ? 'interrupted' : 'terminated';
     const record = this.#record;
     const hint = record.hasBegun
-      ? hintWithAccess(wordsOfStop(this.#run, record.left).hint, sides)
+      ? remediesFor(readerOf(sides), wordsOfStop(this.#run, record.left).hint)
       : undefined;
     const error = new TribError(code, `Stopped by ${name}.`, { hint }).after(record.outcome.endBy(undefined));
     writeFailureData({ error }, mode, signalCodes[name]);

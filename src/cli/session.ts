@@ -3,8 +3,10 @@
  * terminal.
  */
 
+import type { Text } from '../core/advice.ts';
 import { systemClock } from '../core/clock.ts';
 import { escapeJsonControls } from '../core/escape.ts';
+import { asLines } from '../core/render.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
 import type { Access } from './access/connection.ts';
 import type { CliDialect } from './dialects/dialect.ts';
@@ -37,6 +39,9 @@ export interface Session extends Access {
   readonly names?: ShownNames | undefined;
   /** Only with --cluster. */
   readonly dialect?: CliDialect | undefined;
+  /** Writes each text as whole lines. */
+  print(...texts: readonly Text[]): void;
+  printError(...texts: readonly Text[]): void;
   /** Escapes control characters, except the colours of `paint`. */
   write(text: string): void;
   /** For what scripts get from a pipe byte for byte: the replies of `trib call`, and text that is escaped already. */
@@ -74,6 +79,8 @@ export function processSession(
   const { stdout, env } = process;
   // Some CI systems and containers report 0 columns. A spinner would fill their logs.
   const isTerminal = mode === 'human' && stdout.isTTY === true && stdout.columns !== 0;
+  const writeText = (text: string): void =>
+    write(mode === 'human' ? printable(text) : escapeJsonControls(text));
   const names = isTerminal ? new ShownNames() : undefined;
   return {
     names,
@@ -97,7 +104,9 @@ export function processSession(
       },
     },
     dialect,
-    write: (text) => write(mode === 'human' ? printable(text) : escapeJsonControls(text)),
+    print: (...texts) => writeText(asLines(texts)),
+    printError: (...texts) => writeError(asLines(texts)),
+    write: writeText,
     writeData: (text) => write(stdout.isTTY ? printable(text) : text),
     writeError,
   };
@@ -125,12 +134,12 @@ function write(text: string): void {
 }
 
 /** Names the cluster behind a profile or a default: "Cluster: @prod (10.0.0.1:6379), from TRIB_CLUSTER" */
-export function writeCluster({ cluster, mode, isQuiet, writeError }: Session): void {
+export function writeCluster({ cluster, mode, isQuiet, printError }: Session): void {
   const { seeds, profile, origin } = cluster;
   if (mode !== 'human' || isQuiet || seeds[0] === undefined) return;
   const address = formatAddress(seeds[0]);
   const name = profile === undefined ? address : `@${profile.name} (${address})`;
-  writeError(`Cluster: ${name}${origin === 'TRIB_CLUSTER' ? ', from TRIB_CLUSTER' : ''}\n`);
+  printError(`Cluster: ${name}${origin === 'TRIB_CLUSTER' ? ', from TRIB_CLUSTER' : ''}`);
 }
 
 /** Writes the result for --json, or as one line for --events. */
@@ -140,7 +149,7 @@ export function writeJson(session: Session, document: unknown): void {
 
 /** Writes the line with which redis-cli begins, for scripts that read a pipe. */
 export function writeHeadline(session: Session, text: string): void {
-  if (session.mode === 'human' && !session.isTerminal && !session.isQuiet) session.write(`>>> ${text}\n`);
+  if (session.mode === 'human' && !session.isTerminal && !session.isQuiet) session.print(`>>> ${text}`);
 }
 
 /** False for pipes and for the command lines of redis-cli, whose output scripts may read. */

@@ -6,7 +6,7 @@
  * unknown), the code "auth" (denied), or any other TribError (refused for good).
  */
 
-import { inMessage } from '../core/advice.ts';
+import { say, type Text } from '../core/advice.ts';
 import { TribError, type TribErrorOptions } from '../core/errors.ts';
 import { foreign, withoutEchoedSecrets } from '../core/secrets.ts';
 import { withoutFullStop } from '../core/sentence.ts';
@@ -74,7 +74,7 @@ export class NotNow extends TribError {
   readonly loadedPercent: number | undefined;
 
   constructor(
-    message: string,
+    message: Text,
     options: TribErrorOptions & { readonly loadedPercent?: number | undefined } = {},
   ) {
     super('failed', message, { ...options, reason: options.reason ?? 'node-not-ready' });
@@ -116,7 +116,7 @@ export function isTemporary(
 
 /** The connection failed before the reply arrived. The node may have executed the command. */
 export class ConnectionLost extends TribError {
-  constructor(message: string, options: TribErrorOptions = {}) {
+  constructor(message: Text, options: TribErrorOptions = {}) {
     super('connect', message, options);
   }
 }
@@ -135,7 +135,7 @@ export class ProtectedMode extends ConnectionLost {
     super(`${node} ${inProtectedMode}.`, {
       reason: 'access-denied',
       node,
-      hint: `${text}: ${inMessage(command)}`,
+      hint: say`${text}: ${command}`,
     });
   }
 }
@@ -251,8 +251,8 @@ export function refusal(address: Address, command: Command, error: ReplyError): 
 /** Like `refusal`, but the reply is always its cause. */
 export function refusalWithCause(address: Address, command: Command, cause: ReplyError): TribError {
   const error = refusal(address, command, cause);
-  const { code, message, reason, node, hint } = error;
-  return cause.isPassing ? error : new TribError(code, message, { reason, node, hint, cause });
+  const { code, text, reason, node, remedies } = error;
+  return cause.isPassing ? error : new TribError(code, text, { reason, node, hint: remedies, cause });
 }
 
 /** For `catch`: the value that stands for an expected error. Any other is thrown. */

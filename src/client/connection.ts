@@ -5,9 +5,9 @@
 
 import type { Socket } from 'node:net';
 import RedisParser from 'redis-parser';
+import { type Hint, say } from '../core/advice.ts';
 import type { Clock, Timer } from '../core/clock.ts';
 import { messageOf, TribError } from '../core/errors.ts';
-import type { Hint } from '../core/hint.ts';
 import { nextTurn } from '../core/real-time.ts';
 import { quotedInput } from '../core/secrets.ts';
 import { type Address, formatAddress } from '../protocol/text/addresses.ts';
@@ -290,7 +290,7 @@ function rejectionIn({ message }: ReplyError, address: Address): ConnectionLost 
     ? lost(
         address,
         message,
-        'Close some of its clients, then raise its maxclients.\nTo inspect a cluster meanwhile, name another of its nodes: it often has the same clients.',
+        say`Close some of its clients, then raise its maxclients.\nTo inspect a cluster meanwhile, name another of its nodes: it often has the same clients.`,
       )
     : undefined;
 }

@@ -1,11 +1,10 @@
 /** Opens the socket of a connection: directly or through a proxy, with or without TLS. */
 
 import { isIP, type Socket } from 'node:net';
+import { asAlternative, type Hint, type Remedy } from '../core/advice.ts';
 import { type Clock, delay } from '../core/clock.ts';
 import { messageOf, TribError } from '../core/errors.ts';
 import { codeOf } from '../core/file-errors.ts';
-import type { Hint, HintPart } from '../core/hint.ts';
-import { asAlternative } from '../core/hint.ts';
 import { systemNetwork } from '../core/network.ts';
 import { type Address, formatAddress } from '../protocol/text/addresses.ts';
 import { ConnectionBroke, ConnectionLost, ProxyGone } from './command.ts';
@@ -107,7 +106,7 @@ export class ProxyWatch {
           this.#sinceMs.set(name, clock.monotonicMs());
           this.#onWait({ host, port }, 'the proxy refuses connections');
         } else if (clock.monotonicMs() - sinceMs >= proxyGraceMs && this.waitsUntil?.aborted !== false)
-          throw new ProxyGone('connect', error.message, { hint: proxyHint });
+          throw new ProxyGone('connect', error.text, { hint: proxyHint });
       }
     }
   }
@@ -122,7 +121,7 @@ export function dialProxy(proxy: Address, clock: Clock, { connectTimeoutMs }: Di
   return openSocket(proxy, clock, connectTimeoutMs).catch((error: TribError) => {
     const Failure = isRefused(error) ? ProxyRefuses : ConnectionLost;
     const why = error.cause instanceof Error ? reasonOf(error.cause) : noAnswer(connectTimeoutMs);
-    const hint = error.parts.includes(addressQuestion) ? proxyHint : error.hint;
+    const hint = error.remedies.includes(addressQuestion) ? proxyHint : error.remedies;
     // Without its cause and its reason, since it says nothing about a node.
     throw new Failure(`Cannot connect to the proxy ${formatAddress(proxy)}: ${why}.`, { hint });
   });
@@ -173,38 +172,33 @@ function openSocket(
   });
 }
 
-export const addressQuestion: HintPart = {
+export const addressQuestion: Remedy = {
   text: 'Is the node running, and is this its client port?',
-  role: 'step',
 };
 const unreachableHint: Hint = [addressQuestion];
-const nameQuestion: HintPart = {
+const nameQuestion: Remedy = {
   text: 'Check the spelling of the host name, and that this machine can resolve it.',
-  role: 'step',
 };
-const routeQuestion: HintPart = {
+const routeQuestion: Remedy = {
   text: 'Is the host up, and in a network that this machine can reach?',
-  role: 'step',
 };
-const firewallQuestion: HintPart = {
+const firewallQuestion: Remedy = {
   text: 'Is the host up, and does its firewall let this machine reach the port?',
-  role: 'step',
 };
 
 /** Asks about a port that closes each connection without a reply. */
-export const forwardQuestion: HintPart = {
+export const forwardQuestion: Remedy = {
   text: 'Something accepts connections there, and closes them. Is this the client port? If it is forwarded, is the node behind it running?',
-  role: 'step',
 };
 const closedHandshakeHint: Hint = [forwardQuestion, asAlternative(plainPortHint)];
 
 /** Suggests the bind setting as the cause if a node on another host has refused every connection. */
-export const bindQuestion: HintPart = asAlternative(
+export const bindQuestion: Remedy = asAlternative(
   'If it runs, does it listen on this address? The stock configuration has "bind 127.0.0.1", which refuses other hosts.',
 );
 
 /** True for the part of a hint that suspects a wrong address. It is of no use once the node has answered there. */
-export function doubtsAddress(part: HintPart): boolean {
+export function doubtsAddress(part: Remedy): boolean {
   const questions = [addressQuestion, nameQuestion, routeQuestion, firewallQuestion, forwardQuestion];
   return [...questions, bindQuestion, tunnelQuestion].includes(part);
 }
@@ -238,7 +232,7 @@ function noAnswer(timeoutMs: number): string {
 }
 
 /** By error code: the cause in words, and what to check for it. */
-const causes: Readonly<Record<string, readonly [reason: string, question: HintPart]>> = {
+const causes: Readonly<Record<string, readonly [reason: string, question: Remedy]>> = {
   ECONNREFUSED: ['connection refused', addressQuestion],
   ENOTFOUND: ['unknown host name', nameQuestion],
   EAI_AGAIN: ['unknown host name', nameQuestion],

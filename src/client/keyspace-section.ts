@@ -4,6 +4,7 @@
  * further request.
  */
 
+import { say } from '../core/advice.ts';
 import { TribError } from '../core/errors.ts';
 import { type Address, formatAddress } from '../protocol/text/addresses.ts';
 import { type DatabaseKeys, keyspaceSection, parseInfo } from '../protocol/text/info.ts';
@@ -68,7 +69,7 @@ function keysOf(address: Address, database: number, reply: Reply | undefined): D
 function uncounted(address: Address, refused?: TribError): TribError {
   const node = formatAddress(address);
   const message = `Cannot tell whether ${node} has keys: its INFO has no section Keyspace.`;
-  return new TribError(refused?.code ?? 'failed', refused ? `${message} ${refused.message}` : message, {
+  return new TribError(refused?.code ?? 'failed', refused ? say`${message} ${refused.text}` : message, {
     reason: refused?.reason,
     node,
     hint: 'On such a server, trib needs DBSIZE and SELECT.',

@@ -1,7 +1,8 @@
 /** Opens tunnels through a SOCKS5 proxy, such as `ssh -D`. The proxy resolves host names. */
+
 import type { Socket } from 'node:net';
+import type { Remedy } from '../core/advice.ts';
 import { messageOf, TribError } from '../core/errors.ts';
-import type { HintPart } from '../core/hint.ts';
 import { type Address, formatAddress } from '../protocol/text/addresses.ts';
 import { ConnectionLost } from './command.ts';
 
@@ -37,9 +38,8 @@ export async function openTunnel(
   }
 }
 
-export const tunnelQuestion: HintPart = {
+export const tunnelQuestion: Remedy = {
   text: 'Is the node running, and does the proxy reach it at this address?',
-  role: 'step',
 };
 
 /** `isMute`: the proxy has not answered the greeting, so it has not tried to reach the node. */

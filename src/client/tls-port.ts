@@ -3,9 +3,9 @@
  * without a reply.
  */
 
+import { withFlag } from '../core/advice.ts';
 import type { Clock } from '../core/clock.ts';
 import { TribError } from '../core/errors.ts';
-import { withFlag } from '../core/hint.ts';
 import { asFailure, ConnectionBroke } from './command.ts';
 import { dial, forwardQuestion } from './dial.ts';
 import type { ClientOptions } from './options.ts';
@@ -24,13 +24,13 @@ export async function refuseTlsPort(error: TribError, clock: Clock, options: Cli
   const probing = { ...options, tls: tlsSettings({ verify: false }), connectTimeoutMs: handshakeMs };
   const answer = await dial(address, clock, probing).catch(asFailure);
   if (answer instanceof TribError) {
-    if (!answer.parts.includes(forwardQuestion) || !error.parts.includes(tlsGuess)) return;
-    const hint = error.parts.map((part) => (part === tlsGuess ? forwardQuestion : part));
-    throw new TribError(error.code, error.message, { ...error.asCause, hint });
+    if (!answer.remedies.includes(forwardQuestion) || !error.remedies.includes(tlsGuess)) return;
+    const hint = error.remedies.map((part) => (part === tlsGuess ? forwardQuestion : part));
+    throw new TribError(error.code, error.text, { ...error.asCause, hint });
   }
   answer.on('error', () => {}).destroy();
   const hint = withFlag('The port speaks TLS. Add --tls.', '--tls');
-  throw new TribError(error.code, error.message, { reason: 'tls-failed', hint, cause: error });
+  throw new TribError(error.code, error.text, { reason: 'tls-failed', hint, cause: error });
 }
 
 /** Returns the address that has closed a connection before its first reply, if that has caused the error. */

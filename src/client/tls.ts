@@ -16,9 +16,9 @@ import {
   type SecureContext,
   TLSSocket,
 } from 'node:tls';
+import { orWithFlag, type Remedy } from '../core/advice.ts';
 import { messageOf, TribError } from '../core/errors.ts';
 import { codeOf } from '../core/file-errors.ts';
-import { type HintPart, orWithFlag } from '../core/hint.ts';
 import { type Address, formatAddress } from '../protocol/text/addresses.ts';
 import type { Validity } from '../protocol/text/validity.ts';
 import { chainOf, firstToEnd } from './certificate-dates.ts';
@@ -191,7 +191,7 @@ export function isTlsFailure({ reason }: TribError): boolean {
 }
 
 /** Suggests TLS as the cause if a port closes a plain connection without a reply. */
-export const tlsGuess: HintPart = { text: 'If the port is one for TLS, give --tls.', role: 'step' };
+export const tlsGuess: Remedy = { text: 'If the port is one for TLS, give --tls.' };
 
 export const plainPortHint = 'Is the port one for TLS? Without --tls, trib connects in plain text.';
 

@@ -3,10 +3,10 @@
 import type { Peer } from '../client/peer.ts';
 import type { ClientPool } from '../client/pool.ts';
 import type { Topology } from '../cluster/model/topology.ts';
+import { type Hint, joinText } from '../core/advice.ts';
 import { anySignal } from '../core/any-signal.ts';
 import type { Clock } from '../core/clock.ts';
 import { TribError } from '../core/errors.ts';
-import type { Hint } from '../core/hint.ts';
 import { type Attempt, poll } from '../core/poll.ts';
 import type { Random } from '../core/random.ts';
 import type { MoveOptions, NodeRef, Plan, Shard, Step } from '../plan/plan.ts';
@@ -184,6 +184,6 @@ const maxShown = 10;
 /** The error of a wait that has ended with these reasons. */
 export function notReady(heading: string, reasons: readonly string[], hint?: Hint): TribError {
   const more = reasons.length > maxShown ? [`and ${reasons.length - maxShown} more`] : [];
-  const message = [heading, ...reasons.slice(0, maxShown), ...more].join('\n  ');
+  const message = joinText([heading, ...reasons.slice(0, maxShown), ...more], '\n  ');
   return new TribError('timeout', message, { hint });
 }

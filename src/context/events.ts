@@ -8,12 +8,14 @@ import type { Topology } from '../cluster/model/topology.ts';
 import type { Layout } from '../cluster/placement/layout.ts';
 import type { SettingDifference, SetupComparison, UserDifference } from '../cluster/settings/setup-diff.ts';
 import type { SlotReport } from '../cluster/slots/slot-report.ts';
+import { joinText, say, type Text } from '../core/advice.ts';
 import type { DataState } from '../core/data-state.ts';
+import type { TribError } from '../core/errors.ts';
 import type { NextCommand } from '../core/next.ts';
 import type { Reason } from '../core/reasons.ts';
 import type { BackupManifest } from '../plan/backup-manifest.ts';
 import type { KeyReport, ListedKey } from '../plan/key-reports.ts';
-import type { ClientsReport, SlowlogReport, TopReport, Unavailable } from '../plan/load-reports.ts';
+import type { ClientsReport, SlowlogReport, TopReport } from '../plan/load-reports.ts';
 import type { Plan, Step } from '../plan/plan.ts';
 import type {
   Account,
@@ -60,11 +62,7 @@ export type TribEvent =
       readonly cost?: Cost;
     }
   /** The plan was checked against the state of its nodes. After a refusal the operation throws. */
-  | ({
-      readonly type: 'preflight';
-      /** Short forms of the notes that most moves have, for terminals. */
-      readonly routine?: readonly { readonly message: string; readonly brief: string }[];
-    } & Preflight)
+  | ({ readonly type: 'preflight' } & Preflight)
   /** The plan was written to a file, before its first effect. */
   | { readonly type: 'plan-saved'; readonly file: string }
   /** A step that a failure has called for comes after those of the plan: its `index` is not below their `count`. */
@@ -170,7 +168,7 @@ export type TribEvent =
   | {
       readonly type: 'note';
       readonly severity: 'warning' | 'note';
-      readonly message: string;
+      readonly message: Text;
       /** Set if keys or writes may be lost, although no account says so. */
       readonly doubt?: Doubt;
       /** Set if keys that clients have deleted can be back in these slots. */
@@ -341,22 +339,22 @@ export interface Finished {
   readonly tookMs: number;
 }
 
-export function note(message: string): TribEvent {
+export function note(message: Text): TribEvent {
   return { type: 'note', severity: 'note', message };
 }
 
 /** Do not use this for a risk to data or a password, unless it is `unavoidable`: see `warningIfAccepted`. */
-export function warning(message: string): TribEvent {
+export function warning(message: Text): TribEvent {
   return { type: 'note', severity: 'warning', message };
 }
 
 /** Returns the warning of a risk to data that a flag has accepted, and throws `refusal` otherwise. */
-export function warningIfAccepted(isAccepted: boolean | undefined, refusal: Error): TribEvent {
+export function warningIfAccepted(isAccepted: boolean | undefined, refusal: TribError): TribEvent {
   if (isAccepted !== true) throw refusal;
-  return warning(refusal.message);
+  return warning(refusal.text);
 }
 
-export function doubtWarning(doubt: Doubt, message: string): TribEvent {
+export function doubtWarning(doubt: Doubt, message: Text): TribEvent {
   return { type: 'note', severity: 'warning', message, doubt };
 }
 
@@ -367,13 +365,13 @@ export function deletedKeysWarning(
   keyLines: readonly string[] = [],
 ): Extract<TribEvent, { type: 'note' }> {
   const effect = `If a client has deleted such a key, it can be back${keyLines.length > 0 ? ':' : '.'}`;
-  const message = [`${cause} ${effect}`, ...keyLines].join('\n');
+  const message = joinText([`${cause} ${effect}`, ...keyLines]);
   return { type: 'note', severity: 'warning', message, revivedSlots: new SlotSet(slots).ranges() };
 }
 
 /** A warning for each node that a report lacks. */
-export function leftOut(unavailable: readonly Unavailable[]): TribEvent[] {
-  return unavailable.map(({ node, reason }) => warning(`${node} is left out. ${reason}`));
+export function leftOut(unavailable: readonly { node: string; reason: Text }[]): TribEvent[] {
+  return unavailable.map(({ node, reason }) => warning(say`${node} is left out. ${reason}`));
 }
 
 /** The `of` in the progress of an atomic migration. */

@@ -1,5 +1,7 @@
 /** Defines what the caller of a rolling restart supplies, and what its steps share. */
+
 import type { Topology } from '../cluster/model/topology.ts';
+import type { Text } from '../core/advice.ts';
 import type { Failover } from '../plan/steps/failover.ts';
 
 export interface NodeToRestart {
@@ -35,5 +37,5 @@ export interface Restarts {
   /** The latest survey, which has the present addresses. */
   topology: Topology;
   /** Applies the preflight to a failover and returns its warnings. Throws a TribError if it refuses. */
-  vet(step: Failover, topology: Topology): Promise<string[]>;
+  vet(step: Failover, topology: Topology): Promise<Text[]>;
 }

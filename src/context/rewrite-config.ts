@@ -2,6 +2,7 @@
 
 import { asFailure } from '../client/command.ts';
 import type { NodeClient } from '../client/node-client.ts';
+import { say } from '../core/advice.ts';
 import { whyNoRewrite } from '../protocol/text/server-bugs.ts';
 import { hasNoConfigFile } from '../protocol/text/server-replies.ts';
 import { askRewriteRisk } from '../survey/rewrite-risk.ts';
@@ -12,7 +13,7 @@ import { note, warning } from './events.ts';
 export async function announceRewrites(clients: readonly NodeClient[], { emit }: Context): Promise<void> {
   const risks = await Promise.all(clients.map(askRewriteRisk));
   const risk = risks.find((one) => one?.outcome === 'warning') ?? risks.find(Boolean);
-  if (risk !== undefined) emit({ note, warning }[risk.outcome](`${risk.message} ${risk.remedy}`));
+  if (risk !== undefined) emit({ note, warning }[risk.outcome](say`${risk.message} ${risk.remedy}`));
 }
 
 /** Returns the reason if the server has a file and does not write it. `prepare` runs first. */

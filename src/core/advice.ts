@@ -1,72 +1,259 @@
 /**
- * Builds the commands that trib advises, and finds them in messages. They name no connection flags: only the command
- * line knows those, and adds them (cli/access/advised-access.ts).
+ * Defines advice as data: commands, the text that holds them, and remedies. render.ts turns them into strings, and
+ * nothing reads those back. Pure.
  */
-import { shellWords } from './platform/shell.ts';
-import { shellLine, wordPattern } from './shell-words.ts';
 
-/** A list stands for several words. */
-type Value = string | number | readonly string[];
+export interface Flag {
+  /** With its dashes: "--range". */
+  readonly name: string;
+  readonly value?: string | undefined;
+}
+
+/** It has no connection flags until the command line adds them (cli/access/advised-access.ts). */
+export interface AdvisedCommand {
+  /** "trib" or "redis-cli"; "sentinel" for a line of a Sentinel's file. Empty for the command that was typed. */
+  readonly program: string;
+  /** The command of trib, such as "fix". Empty for other programs. */
+  readonly name: string;
+  readonly operands: readonly string[];
+  readonly flags: readonly Flag[];
+  /** A shell command that prints the password, which the program reads from a pipe. */
+  readonly passwordFrom?: string | undefined;
+}
+
+export type Line = readonly (string | AdvisedCommand)[];
 
 /**
- * Tag for a command line: commandLine`trib check ${seed}`. Only the spaces of the template separate words, and each word
- * is quoted for a shell. The command line fills in its own cluster where the address is missing or is HOST:PORT.
+ * A string is always plain words on one line, because it may come from a user, a file or a server. Only `say` and
+ * `joinText` begin a new line, and only `advice` makes a command.
  */
-export function commandLine(template: TemplateStringsArray, ...values: readonly Value[]): string {
-  const words: string[] = [];
+export type Text = string | AdvisedCommand | { readonly lines: readonly Line[] };
+
+/** One thing to do about a finding, a result of the preflight or an error. */
+export interface Remedy {
+  /** Indented lines with a list or a command may follow. With an `action`, it is one sentence without its full stop. */
+  readonly text: Text;
+  /**
+   * "run" and "wait" need only the command. The others need the operator: to "start" nodes, "connect" them, "list" further
+   * addresses, "save" a copy, or "inspect" and change a server.
+   */
+  readonly action?: 'run' | 'wait' | 'start' | 'connect' | 'list' | 'save' | 'inspect';
+  /** Words in upper case, such as HOST:PORT, are for the operator to fill in. */
+  readonly command?: AdvisedCommand;
+  /** What is lost by it: "the keys of slots 0-5460". */
+  readonly discards?: string;
+  /** True if it is only for the case that the remedy before it is not possible or not wanted. */
+  readonly alternative?: true;
+  /** IDs of the nodes that the operator has to act on. */
+  readonly nodes?: readonly string[];
+  /** The ways to run the typed command again with the flags that `text` names. */
+  readonly again?: readonly { readonly command: AdvisedCommand; readonly alternative: boolean }[];
+  /** The form for several nodes, which names none and has every warning of `text`. */
+  readonly several?: Pick<Remedy, 'text' | 'command'>;
+  /** What a terminal shows in its place. */
+  readonly brief?: readonly Remedy[];
+  /** It describes the run or the cluster, and asks for nothing. */
+  readonly isState?: true;
+  /** Its command has only flags that the operator has typed, so a --replace there does not undo work. */
+  readonly isAsTyped?: true;
+  /** It says no more than its command, so it is left out after another remedy with that command. */
+  readonly isPlain?: boolean;
+}
+
+/** A text has one remedy on each line that is not indented. */
+export type Hint = Text | Remedy | readonly (Text | Remedy)[];
+
+export const nothingChanged = 'Nothing was changed.';
+
+/**
+ * Tag for a command: advice`trib check ${seed}`. Only the spaces of the template separate words. A list stands for several
+ * words and may have flags, but a single value is never a flag. The command line fills in a missing address or HOST:PORT.
+ */
+export function advice(
+  template: TemplateStringsArray,
+  ...values: readonly (string | number | readonly (string | Flag)[])[]
+): AdvisedCommand {
+  const words: (string | Flag)[] = [];
   let isInWord = false;
   const append = (text: string): void => {
-    words.push(isInWord ? `${words.pop()}${text}` : text);
+    words.push(isInWord ? (words.pop() as string) + text : text);
     isInWord = true;
   };
+  const asFlag = (word: string | Flag) =>
+    typeof word === 'string' && /^-(?:-[a-z][a-z\d-]*|[a-zA-Z]+)$/.test(word) ? { name: word } : word;
   for (const [index, literal] of template.entries()) {
     for (const [piece] of literal.matchAll(/\s+|\S+/g)) {
       if (piece.trim() === '') isInWord = false;
+      else if (!isInWord && piece.startsWith('-')) words.push({ name: piece });
       else append(piece);
     }
     const value = values[index];
-    if (typeof value === 'object') words.push(...value);
+    if (typeof value === 'object') words.push(...value.map(asFlag));
     else if (value !== undefined) append(String(value));
   }
-  return shellLine(words);
+  return commandOf(words);
 }
 
-/** Tag for a command line inside a message. */
-export function advice(template: TemplateStringsArray, ...values: readonly Value[]): string {
-  return inMessage(commandLine(template, ...values));
+/** A word after a flag is its value. The operands of redis-cli and `trib call` are for the server, whatever they look like. */
+function commandOf([program, ...words]: readonly (string | Flag)[]): AdvisedCommand {
+  const name = program === 'trib' && typeof words[0] === 'string' ? (words.shift() as string) : '';
+  const [operands, flags]: [string[], Flag[]] = [[], []];
+  for (const word of words) {
+    const last = flags.at(-1);
+    const isForServer = operands.length > 0 && (program !== 'trib' || name === 'call');
+    if (typeof word === 'object' && !isForServer) flags.push(word);
+    else if (typeof word === 'object') operands.push(word.name);
+    else if (last === undefined || 'value' in last || isForServer) operands.push(word);
+    else flags[flags.length - 1] = { ...last, value: word };
+  }
+  return { program: program as string, name, operands, flags };
 }
 
-/** Puts a command line between backquotes, by which views find it. */
-export function inMessage(line: string): string {
-  return `\`${line}\``;
+export function plusFlags(command: AdvisedCommand, ...names: readonly string[]): AdvisedCommand {
+  return { ...command, flags: [...command.flags, ...names.map((name) => ({ name }))] };
 }
 
-/** Indents a shell script for a hint by four spaces, so that views do not wrap its lines. */
+export function hasFlag({ flags }: Pick<AdvisedCommand, 'flags'>, ...names: readonly string[]): boolean {
+  return flags.some(({ name }) => names.includes(name));
+}
+
+/** Tag for text with commands or several lines: say`See ${advice`trib check`}.` */
+export function say(template: TemplateStringsArray, ...values: readonly (Text | number)[]): Text {
+  return concatenated(template.flatMap((literal, at) => [ownLines(literal), values[at] ?? '']));
+}
+
+/** Joins texts as `Array.join` joins strings. The separator may begin a new line. */
+export function joinText(texts: Iterable<Text>, separator = '\n'): Text {
+  return concatenated([...texts].flatMap((text, at) => (at === 0 ? text : [ownLines(separator), text])));
+}
+
+/** Joins sentences with spaces, and leaves out empty ones. */
+export function sentences(...texts: readonly (Text | undefined)[]): Text {
+  return joinText(
+    texts.flatMap((text) => text || []),
+    ' ',
+  );
+}
+
+/** Splits a string into lines. It must be trib's own, such as a text that an earlier release has saved. */
+export function ownLines(text: string): Text {
+  return textOfLines(text.split('\n').map((line) => [line]));
+}
+
+function concatenated(texts: readonly (Text | number)[]): Text {
+  const lines: (string | AdvisedCommand)[][] = [[]];
+  for (const text of texts)
+    for (const [at, pieces] of linesOfText(typeof text === 'number' ? String(text) : text).entries()) {
+      if (at > 0) lines.push([]);
+      const line = lines.at(-1) ?? [];
+      for (const piece of pieces.filter((one) => one !== ''))
+        line.push(
+          typeof piece === 'string' && typeof line.at(-1) === 'string'
+            ? (line.pop() as string) + piece
+            : piece,
+        );
+    }
+  return textOfLines(lines);
+}
+
+export function linesOfText(text: Text): readonly Line[] {
+  return typeof text === 'object' && 'lines' in text ? text.lines : [[text]];
+}
+
+/** The inverse of `linesOfText`. Plain words on one line become a string. */
+export function textOfLines(lines: readonly Line[]): Text {
+  const [[first = '', ...rest] = [], ...others] = lines;
+  // A stored string is taken for lines of an earlier release, so one with a foreign line end stays wrapped.
+  return rest.length + others.length === 0 && !(typeof first === 'string' && first.includes('\n'))
+    ? first
+    : { lines };
+}
+
+export function indentOf([first]: Line): number {
+  return typeof first === 'string' ? first.search(/[^ ]|$/) : 0;
+}
+
+/** Splits a text at the lines that are not indented, and drops empty lines. */
+export function paragraphsOf(text: Text): Text[] {
+  const paragraphs: Line[][] = [];
+  for (const line of linesOfText(text))
+    if (indentOf(line) > 0 && paragraphs.length > 0) paragraphs.at(-1)?.push(line);
+    else paragraphs.push([line]);
+  return paragraphs.map(textOfLines).filter((paragraph) => paragraph !== '');
+}
+
+export function commandsIn(text: Text): AdvisedCommand[] {
+  return linesOfText(text).flatMap((line) => line.filter((piece) => typeof piece === 'object'));
+}
+
+export function mapCommands(text: Text, change: (command: AdvisedCommand) => AdvisedCommand): Text {
+  return textOfLines(
+    linesOfText(text).map((line) => line.map((one) => (typeof one === 'object' ? change(one) : one))),
+  );
+}
+
+/** Changes the words of a text for display. Commands stay as they are, and so do verbatim lines. */
+export function mapWords(text: Text, change: (words: string) => string): Text {
+  if (typeof text === 'string') return isVerbatim([text]) ? text : change(text);
+  const changed = (line: Line): Line => line.map((one) => (typeof one === 'string' ? change(one) : one));
+  return textOfLines(linesOfText(text).map((line) => (isVerbatim(line) ? line : changed(line))));
+}
+
+/** Indents a shell script by four spaces, so that views neither wrap nor change its lines. Lists of keys have the same indent. */
 export function scriptLines(...lines: readonly string[]): string[] {
   return lines.map((line) => `    ${line}`);
 }
 
-export function isScriptLine(text: string): boolean {
-  return /^ {4}.*$/.test(text) && adviceIn(text).length === 0;
+export function isVerbatim(line: Line): boolean {
+  return indentOf(line) >= 4 && line.length === 1;
 }
 
-/** `sentinel` begins a line for a Sentinel or its file; a shell before it passes a password to redis-cli. */
-const linePattern = String.raw`(?:${shellWords.join(' ')} ${wordPattern} \| )?(?:trib|redis-cli|sentinel)(?: ${wordPattern})*`;
-
-/** Matches a command in a message; group 1 is the line. Text from a server cannot pass for one that a shell would expand. */
-export const advicePattern = `\`(${linePattern})\``;
-
-export function isCommandLine(text: string): boolean {
-  return new RegExp(`^${linePattern}$`).test(text);
+/** Returns a key under which equal advice is equal, for a Set or a Map. */
+export function adviceKey(value: Hint | undefined): string {
+  return JSON.stringify(value ?? '');
 }
 
-/** Replaces each command of a message, with its backquotes. `isLast`: nothing follows it on its line. */
-export function replaceAdvice(text: string, replace: (line: string, isLast: boolean) => string): string {
-  return text.replace(new RegExp(advicePattern, 'g'), (found, line: string, at: number) =>
-    replace(line, (text[at + found.length] ?? '\n') === '\n'),
-  );
+export function distinctAdvice<T extends Hint>(values: readonly T[]): T[] {
+  return [...new Map(values.map((value) => [adviceKey(value), value])).values()];
 }
 
-export function adviceIn(text: string): string[] {
-  return [...text.matchAll(new RegExp(advicePattern, 'g'))].map(([, line = '']) => line);
+export function remediesOf(hint: Hint = []): Remedy[] {
+  return [hint].flat().flatMap((one) => (isRemedy(one) ? one : paragraphsOf(one).map((text) => ({ text }))));
+}
+
+function isRemedy(value: Text | Remedy): value is Remedy {
+  return typeof value === 'object' && 'text' in value;
+}
+
+/** Returns the whole sentence of a remedy, with its loss and its command. */
+export function describeRemedy({ text, action, command, discards }: Remedy): Text {
+  if (action === undefined) return text;
+  const loss = discards === undefined ? '' : `, which discards ${discards}`;
+  return command === undefined ? say`${text}${loss}.` : say`${text}${loss}: ${command}.`;
+}
+
+export function hintText(hint: Hint | undefined, separator = '\n'): Text {
+  return joinText(remediesOf(hint).map(describeRemedy), separator);
+}
+
+export function asAlternative(remedy: Text | Remedy): Remedy {
+  return { ...(isRemedy(remedy) ? remedy : { text: remedy }), alternative: true };
+}
+
+export function asState(text: Text): Remedy {
+  return { text, isState: true };
+}
+
+/** A remedy whose text advises the same command with a flag, such as "--engine migrate". Further flags are alternatives. */
+export function withFlag(text: Text, ...flags: readonly string[]): Remedy {
+  return { text, again: flags.map((flag, at) => ({ command: againWith(flag), alternative: at > 0 })) };
+}
+
+/** Like `withFlag`, for a text that first names a way without a flag. */
+export function orWithFlag(text: Text, ...flags: readonly string[]): Remedy {
+  return { text, again: flags.map((flag) => ({ command: againWith(flag), alternative: true })) };
+}
+
+function againWith(flag: string): AdvisedCommand {
+  return { ...advice`trib ${flag.split(' ')}`, program: '' };
 }

@@ -3,10 +3,19 @@
  * An error message tells the operator what happened, on which node, and what to do. It never contains a password.
  */
 
+import {
+  type Hint,
+  hintText,
+  nothingChanged,
+  type Remedy,
+  remediesOf,
+  sentences,
+  type Text,
+} from './advice.ts';
 import type { DataState } from './data-state.ts';
-import { type Hint, type HintPart, hintText, nothingChanged, partsOf } from './hint.ts';
 import { type NextCommand, nextCommands } from './next.ts';
 import { type Reason, reasons } from './reasons.ts';
+import { rendered } from './render.ts';
 import { foreign } from './secrets.ts';
 
 /** Process exit codes by kind of failure. 130 and 143 are the shell's codes for SIGINT and SIGTERM. */
@@ -82,20 +91,23 @@ export class TribError extends Error {
   retryable: boolean;
   /** Whether keys were lost. Only the failure of a move sets it. */
   data: DataState | undefined;
-  readonly #hint: Hint | undefined;
+  /** The message, with its lines and commands as data. */
+  readonly text: Text;
+  /** The hint as data, without the sentence that nothing was changed. */
+  readonly remedies: readonly Remedy[];
   readonly #unchanged: boolean;
 
-  constructor(code: ErrorCode, message: string, options: TribErrorOptions = {}) {
+  constructor(code: ErrorCode, message: Text, options: TribErrorOptions = {}) {
     const { hint, cause, unchanged = false } = options;
-    super(message, cause === undefined ? undefined : { cause });
+    super(rendered(message), cause === undefined ? undefined : { cause });
     const inner = cause instanceof TribError ? cause : undefined;
     this.code = code;
     this.reason = options.reason ?? (inner?.code === code ? inner.reason : usualReasons[code]);
     this.node = options.node === undefined ? inner?.node : foreign(options.node);
-    this.#hint = hint;
+    this.text = message;
+    this.remedies = remediesOf(hint);
     this.#unchanged = unchanged;
-    const text = hintText(hint ?? []) || undefined;
-    this.hint = unchanged ? `${nothingChanged} ${text ?? ''}`.trim() : text;
+    this.hint = rendered(wholeHint(this)) || undefined;
     this.changed = options.changed ?? inner?.changed ?? false;
     this.data = options.data ?? inner?.data;
     this.retryable = this.#mayPass && (!this.changed || inner?.retryable === true);
@@ -115,7 +127,7 @@ export class TribError extends Error {
 
   /** The advised commands. They are for a person to review. */
   get next(): NextCommand[] {
-    return nextCommands(this.message, this.parts);
+    return nextCommands(this.text, this.remedies);
   }
 
   /** The exit code of the command for this error. */
@@ -123,15 +135,15 @@ export class TribError extends Error {
     return exitCodes[this.code];
   }
 
-  /** The hint, without the sentence that nothing was changed. */
-  get parts(): HintPart[] {
-    return partsOf(this.#hint);
-  }
-
   /** The options of an error that wraps this one, and keeps what it says. */
   get asCause(): TribErrorOptions {
-    return { hint: this.#hint, unchanged: this.#unchanged, cause: this };
+    return { hint: this.remedies, unchanged: this.#unchanged, cause: this };
   }
+}
+
+/** Returns the hint as one text, which may begin by saying that nothing was changed. */
+export function wholeHint({ remedies, asCause }: TribError): Text {
+  return sentences(asCause.unchanged ? nothingChanged : '', hintText(remedies));
 }
 
 /** Thrown when the operator interrupts a wait. No TribError, so that nothing takes it for the failure of a node. */
@@ -142,6 +154,11 @@ export class Interrupted extends Error {
 /** Returns the message of any thrown value, without a stack. */
 export function messageOf(error: unknown): string {
   return error instanceof Error ? error.message : String(error);
+}
+
+/** Like `messageOf`, for a message that quotes the error and keeps its lines and commands. */
+export function textOfError(error: unknown): Text {
+  return error instanceof TribError ? error.text : messageOf(error);
 }
 
 export function isCausedBy(error: unknown, kinds: readonly (new (...args: never[]) => Error)[]): boolean {

@@ -34,6 +34,11 @@ export function escapeControls(text: string): string {
   );
 }
 
+/** Keeps foreign text on its line, so that it cannot pass for a line of trib. */
+export function escapeLineEnds(text: string): string {
+  return text.replaceAll('\n', asHex);
+}
+
 function asHex(character: string): string {
   return `\\x${character.charCodeAt(0).toString(16).padStart(2, '0')}`;
 }

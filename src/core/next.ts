@@ -1,9 +1,17 @@
-/** Finds what to do next in the parts of a hint. It looks at their roles and commands, never at their sentences. Pure. */
+/** Puts remedies in order, and lists their commands. It looks at their roles and commands, never at their sentences. Pure. */
 
-import { adviceIn } from './advice.ts';
-import { type HintPart, partsOf } from './hint.ts';
+import {
+  type AdvisedCommand,
+  adviceKey,
+  commandsIn,
+  describeRemedy,
+  hasFlag,
+  type Remedy,
+  remediesOf,
+  type Text,
+} from './advice.ts';
 import { shellWords } from './platform/shell.ts';
-import { wordsOfLine } from './shell-words.ts';
+import { commandLine, wordsOfCommand } from './render.ts';
 
 export interface NextCommand {
   /** The program and its arguments, without quotes. */
@@ -17,114 +25,113 @@ export interface NextCommand {
 }
 
 const placeholder = /^(?:[A-Z][A-Z_]*|\.\.\.)$|:PORT\b| BYTES /;
-const givingUpFlag =
-  /^--(?:allow-data-loss|allow-eviction|delete-old-copies|fix-with-unreachable-masters|force|forget|purge|replace|replace-target|reset|takeover)$/;
-const givingUpCommand = / (?:flushall|flushdb|del|unlink|replicaof|cluster (?:reset|replicate))(?: |$)/i;
 
-function givesUpData(line: string): boolean {
-  const words = wordsOfLine(line);
+/** The flags with which the operator accepts a loss, in every command that has them. */
+const acceptingLoss = [
+  ...['--allow-data-loss', '--allow-eviction', '--delete-old-copies', '--fix-with-unreachable-masters'],
+  ...['--force', '--forget', '--purge', '--replace', '--replace-target', '--reset', '--takeover'],
+];
+const deletingOnServer = [
+  'flushall',
+  'flushdb',
+  'del',
+  'unlink',
+  'replicaof',
+  'cluster reset',
+  'cluster replicate',
+];
+
+function givesUpData(command: AdvisedCommand): boolean {
   // Without --keep, the data of a local cluster ends with it.
-  if (words[0] === 'trib') return words[1] === 'down' || words.some((word) => givingUpFlag.test(word));
-  return givingUpCommand.test(line);
+  if (command.program === 'trib') return command.name === 'down' || hasFlag(command, ...acceptingLoss);
+  const [name = '', subcommand = ''] = command.operands.map((word) => word.toLowerCase());
+  return deletingOnServer.includes(name === 'cluster' ? `${name} ${subcommand}` : name);
 }
 
-/**
- * Removes --yes from a line that gives up keys or a shard, so that the operator is asked about that.
- * Also removes it if trib has `added` --separate-volumes, because only the operator knows the volumes.
- */
-export function withoutCostlyApproval(words: readonly string[], added: readonly string[] = []): string[] {
-  const givesUpShard = words[1] === 'drain' || words.some((word) => /^--(?:drain|prune|remove)$/.test(word));
-  const isCostly =
-    givesUpShard || added.includes('--separate-volumes') || words.some((word) => givingUpFlag.test(word));
-  return words.filter((word) => !(isCostly && (word === '--yes' || word === '-y')));
+/** Removes --yes from a command that gives up keys or a shard, or that `isCostly` otherwise, so that the operator is asked. */
+export function withoutCostlyApproval(command: AdvisedCommand, isCostly = false): AdvisedCommand {
+  const givesUpShard = command.name === 'drain' || hasFlag(command, '--drain', '--prune', '--remove');
+  if (!isCostly && !givesUpShard && !hasFlag(command, ...acceptingLoss)) return command;
+  return { ...command, flags: command.flags.filter(({ name }) => name !== '--yes' && name !== '-y') };
 }
 
-function undoesWork(line: string): boolean {
-  return wordsOfLine(line).some((word) => ['--roll-back', '--replace', '--forget'].includes(word));
+function undoesWork(command: AdvisedCommand): boolean {
+  return hasFlag(command, '--roll-back', '--replace', '--forget');
 }
 
-export function hasCommand({ text }: HintPart): boolean {
-  return adviceIn(text).length > 0;
+export function commandsOf(remedy: Remedy): AdvisedCommand[] {
+  return commandsIn(describeRemedy(remedy));
 }
 
-/** The trib commands of a part, such as "resume", without those that undo work. */
-export function tribCommandsIn({ text }: HintPart): string[] {
-  return adviceIn(text).flatMap((line) => {
-    const [program, name = ''] = wordsOfLine(line);
-    return program === 'trib' && !undoesWork(line) ? name : [];
-  });
+/** True if the remedy has one of these trib commands, such as "resume", in a form that does not undo work. */
+export function advises(remedy: Remedy, ...names: readonly string[]): boolean {
+  return commandsOf(remedy).some((command) => names.includes(command.name) && !undoesWork(command));
 }
 
-/** Its command lines. Any check or resume stands for another. */
-function aimsOf(part: HintPart): string[] {
+/** Returns a key for each of its commands. Any check or resume stands for another. */
+function aimsOf(remedy: Remedy): string[] {
   return [
-    ...tribCommandsIn(part).filter((name) => name === 'check' || name === 'resume'),
-    ...adviceIn(part.text),
+    ...['check', 'resume'].filter((name) => advises(remedy, name)),
+    ...commandsOf(remedy).map(adviceKey),
   ];
 }
 
 export interface Ordered {
   /** In the order in which to take them, each followed by its alternatives. */
-  readonly steps: readonly HintPart[];
+  readonly steps: readonly Remedy[];
   /** States, and commands that undo work although a later step would finish it. */
-  readonly asides: readonly HintPart[];
+  readonly asides: readonly Remedy[];
 }
 
 /** A refusal without a hint lists the findings of a check in its `message`, each with its remedy. */
-export function inOrder(message: string, hint: readonly HintPart[]): Ordered {
-  const [, ...details] = partsOf(message);
-  const parts = hint.length > 0 ? hint : details.filter(hasCommand);
-  const isUsual = (part: HintPart): boolean =>
-    part.isAsTyped === true || !adviceIn(part.text).every(undoesWork);
-  const isAside = (part: HintPart, at: number): boolean =>
-    part.role === 'state' || (hasCommand(part) && !isUsual(part) && parts.slice(at).some(isUsual));
-  const steps = parts.filter((part, at) => !isAside(part, at));
-  const isRepeated = (part: HintPart, at: number): boolean => {
-    const [aim = ''] = part.isPlain ? aimsOf(part) : [];
-    return steps.slice(0, at).some((other) => other.text === part.text || aimsOf(other).includes(aim));
+export function inOrder(message: Text, hint: readonly Remedy[]): Ordered {
+  const hasCommand = (remedy: Remedy): boolean => commandsOf(remedy).length > 0;
+  const [, ...findings] = remediesOf(message);
+  const all = hint.length > 0 ? hint : findings.filter(hasCommand);
+  const isUsual = (remedy: Remedy): boolean => remedy.isAsTyped ?? !commandsOf(remedy).every(undoesWork);
+  const isAside = (remedy: Remedy, at: number): boolean =>
+    remedy.isState ?? (hasCommand(remedy) && !isUsual(remedy) && all.slice(at).some(isUsual));
+  const steps = all.filter((remedy, at) => !isAside(remedy, at));
+  const isRepeated = (remedy: Remedy, at: number): boolean => {
+    const isPlain = remedy.isPlain ?? (remedy.action === 'run' && remedy.discards === undefined);
+    const [[aim = ''], key] = [isPlain ? aimsOf(remedy) : [], adviceKey(describeRemedy(remedy))];
+    return steps
+      .slice(0, at)
+      .some((one) => adviceKey(describeRemedy(one)) === key || aimsOf(one).includes(aim));
   };
-  return { steps: steps.filter((part, at) => !isRepeated(part, at)), asides: parts.filter(isAside) };
+  return { steps: steps.filter((remedy, at) => !isRepeated(remedy, at)), asides: all.filter(isAside) };
 }
 
-export function nextCommands(message: string, hint: readonly HintPart[]): NextCommand[] {
+export function nextCommands(message: Text, hint: readonly Remedy[]): NextCommand[] {
   const { steps, asides } = inOrder(message, hint);
-  const parts = [...steps, ...asides];
-  const waysOf = (part: HintPart) => {
-    const isAlternative = part.role === 'alternative' || asides.includes(part);
-    // Keep the command of an alternative flag an alternative, because under --cluster the text has it too.
-    const isOfAlternative = (line: string): boolean =>
-      part.flags?.some((flag) => flag.isAlternative && flag.line === line) === true;
-    return {
-      commands: adviceIn(part.text).map((line) => ({
-        line,
-        part,
-        isAlternative: isAlternative || isOfAlternative(line),
-      })),
-      repetitions: (part.flags ?? []).flatMap(({ line, ...flag }) =>
-        line === undefined ? [] : { line, part, isAlternative: isAlternative || flag.isAlternative },
-      ),
-    };
-  };
-  const ways = parts.map(waysOf);
   // If `trib resume` is a step, repeating the command is only an alternative, because it does the same work.
-  const resumes = steps.some((part) => part.role === 'step' && tribCommandsIn(part).includes('resume'));
-  const found = [
-    ...ways.flatMap(({ commands, repetitions }) => [...commands, ...(resumes ? [] : repetitions)]),
-    ...ways
-      .flatMap(({ repetitions }) => (resumes ? repetitions : []))
-      .map((way) => ({ ...way, isAlternative: true })),
-  ].map((way) => ({ ...way, words: wordsOfLine(way.line) }));
-  return (
-    found
-      .filter(({ line }, at) => found.findIndex((other) => other.line === line) === at)
-      // Those lines are for the file of a Sentinel.
-      .filter(({ words }) => words[0] !== 'sentinel')
-      .map(({ line, part, words, isAlternative }) => ({
+  const resumes = steps.some((remedy) => !remedy.alternative && advises(remedy, 'resume'));
+  const ways = [...steps, ...asides].flatMap((remedy) => {
+    const again = remedy.again ?? [];
+    // Under --cluster, the text has the repeated commands too.
+    const own = commandsOf(remedy).map(
+      (command) =>
+        again.find((one) => adviceKey(one.command) === adviceKey(command)) ?? { command, alternative: false },
+    );
+    return [...own, ...again].map(({ command, alternative }, at) => {
+      const isLate = resumes && at >= own.length;
+      const isAlternative =
+        alternative || isLate || remedy.alternative === true || asides.some((one) => one === remedy);
+      return { command, remedy, isAlternative, isLate, key: adviceKey(command) };
+    });
+  });
+  return ways
+    .sort((a, b) => Number(a.isLate) - Number(b.isLate))
+    .filter(({ key }, at) => ways.findIndex((other) => other.key === key) === at)
+    .filter(({ command }) => command.program === 'trib' || command.program === 'redis-cli')
+    .map(({ command, remedy, isAlternative }) => {
+      const words = wordsOfCommand(command);
+      return {
         // Only a shell can run the pipe that gives redis-cli its password.
-        command: words[0] === shellWords[0] ? [...shellWords, line] : words,
+        command: command.passwordFrom === undefined ? words : [...shellWords, commandLine(command)],
         alternative: isAlternative,
         placeholders: [...new Set(words.filter((word) => placeholder.test(word)))],
-        givesUpData: part.givesUpData === true || givesUpData(line),
-      }))
-  );
+        givesUpData: remedy.discards !== undefined || givesUpData(command),
+      };
+    });
 }

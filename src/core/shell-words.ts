@@ -1,14 +1,10 @@
-/** Quotes arguments for a shell, and reads them back. */
+/** Quotes arguments for a shell. */
 import { isWindows } from './platform/shell.ts';
 
-const plain = String.raw`[\w./:@%+=,-]`;
 /** cmd.exe, PowerShell and Git Bash agree only on double quotes, and only without these characters. */
 const inDoubleQuotes = '[^"$`%!\u201c-\u201e]';
 
-/** Matches one word as `shellWord` writes it. A shell expands nothing in it. */
-export const wordPattern = String.raw`(?:${plain}|'[^']*'|\\'|\$'(?:\\x[0-9a-f]{2})+'${isWindows ? `|"${inDoubleQuotes}*"` : ''})+`;
-
-const plainWord = new RegExp(`^(?!=)${plain}+$`);
+const plainWord = /^(?!=)[\w./:@%+=,-]+$/;
 
 /** Adds single quotes, for sh, bash and zsh. */
 export function quoted(text: string): string {
@@ -37,24 +33,6 @@ function inHex(text: string): string {
   return `$'${Buffer.from(text).toString('hex').replace(/../g, '\\x$&')}'`;
 }
 
-/** Returns the path as an operand, which a command must not take for a flag. */
-export function pathOperand(path: string): string {
-  return /^-./.test(path) ? `./${path}` : path;
-}
-
 export function shellLine(words: readonly string[]): string {
   return words.map(shellWord).join(' ');
-}
-
-/** The inverse of `shellLine`. */
-export function wordsOfLine(line: string): string[] {
-  return (line.match(new RegExp(wordPattern, 'g')) ?? []).map((word) =>
-    word.replace(
-      /\$'([^']*)'|'([^']*)'|"([^"]*)"|\\'/g,
-      (_, bytes?: string, single?: string, double?: string) =>
-        bytes === undefined
-          ? (single ?? double ?? "'")
-          : Buffer.from(bytes.replaceAll('\\x', ''), 'hex').toString(),
-    ),
-  );
 }

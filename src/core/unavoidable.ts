@@ -3,6 +3,8 @@
  * other such risk needs a flag: see `refusedUnless` and `warningIfAccepted`. docs/safety.md has each sentence once.
  */
 
+import type { Text } from './advice.ts';
+
 export const unavoidableRisks = {
   'unsaved-target':
     'A target that trib may not save has the moved keys only in memory until its next snapshot.',
@@ -19,6 +21,6 @@ export const unavoidableRisks = {
 } as const;
 
 /** Marks the message of a warning with the reason why it is no refusal. */
-export function unavoidable(_risk: keyof typeof unavoidableRisks, message: string): string {
+export function unavoidable(_risk: keyof typeof unavoidableRisks, message: Text): Text {
   return message;
 }

@@ -24,7 +24,7 @@ import { reviewElections } from '../move/recovery/review.ts';
 import { UnsavedMasters } from '../move/recovery/unsaved-masters.ts';
 import { operationTraits } from '../plan/operation-traits.ts';
 import type { Plan } from '../plan/plan.ts';
-import type { RuleResult } from '../plan/reports.ts';
+import type { PreflightResult } from '../plan/reports.ts';
 import { countMovedSlots } from '../plan/slots-of-plan.ts';
 import { stepsOf } from '../plan/steps/kinds.ts';
 import { askIndexesLeft } from '../preflight/ask-modules.ts';
@@ -68,7 +68,7 @@ interface Approval {
   readonly facts: Facts;
   readonly topology: Topology;
   /** The results of the preflight that the operator has seen. */
-  readonly approved: readonly RuleResult[];
+  readonly approved: readonly PreflightResult[];
   readonly inspector: Inspector;
   readonly tally: Tally;
 }

@@ -6,7 +6,7 @@
 import { ifFailed } from '../client/command.ts';
 import { uninterruptible } from '../context/context.ts';
 import { note } from '../context/events.ts';
-import { advice } from '../core/advice.ts';
+import { advice, say } from '../core/advice.ts';
 import { TribError } from '../core/errors.ts';
 import { leaveHandOvers } from '../move/atomic/hand-overs.ts';
 import type { MoveContext } from '../move/context.ts';
@@ -117,7 +117,7 @@ async function reuniteShards(context: Running): Promise<void> {
     const split = `${nameOfRef(node)} has returned as a master beside its promoted replica ${nameOfRef(master)}.`;
     if (moveOptions.noPromote === true)
       throw new TribError('failed', split, {
-        hint: `With --no-promote, trib changes no role by itself. This makes them one shard again: ${advice`trib resume ${nameOfRef(master)}`}`,
+        hint: say`With --no-promote, trib changes no role by itself. This makes them one shard again: ${advice`trib resume ${nameOfRef(master)}`}`,
       });
     emit(note(`${split} trib moves its keys there, and makes it a replica.`));
   }

@@ -17,7 +17,7 @@ import { describeRepeatedCopy } from '../context/data-wait/repeated-copy.ts';
 import { DataWait, joinLimit } from '../context/data-wait/wait.ts';
 import type { Worker } from '../context/data-wait/workers.ts';
 import { note, warning } from '../context/events.ts';
-import { advice } from '../core/advice.ts';
+import { advice, say } from '../core/advice.ts';
 import { filterAsync } from '../core/collections.ts';
 import { Interrupted, TribError } from '../core/errors.ts';
 import { operationTraits } from '../plan/operation-traits.ts';
@@ -76,8 +76,10 @@ export async function untilReplicasSync(facts: Facts, context: Context): Promise
     if (waitMs === 0) continue;
     if (!infos.some(isLinked)) await refuseLastReplica(master, replicas, wait, facts, context);
     const copy = wait.repeatedCopy && describeRepeatedCopy(wait.repeatedCopy);
-    const cause = copy ? `${copy.text} ${copy.hint}` : `To find the cause: ${advice`trib check ${name}`}`;
-    emit(warning(`A replica of ${name} did not get in sync. ${cause}`));
+    const cause = copy
+      ? say`${copy.text} ${copy.hint}`
+      : say`To find the cause: ${advice`trib check ${name}`}`;
+    emit(warning(say`A replica of ${name} did not get in sync. ${cause}`));
   }
   if (!hasWaited && linked.size === 0) return undefined;
   const nodes = topology.nodes.map((node) =>
@@ -107,7 +109,7 @@ async function refuseLastReplica(
       'timeout',
       `${name} has stopped answering, and ${namesOf(complete)} may have the only copy of its keys.`,
       {
-        hint: `See ${advice`trib check ${nameOfNode(complete[0] as ClusterNode)}`}`,
+        hint: say`See ${advice`trib check ${nameOfNode(complete[0] as ClusterNode)}`}`,
       },
     );
   throw wait.explain(
@@ -116,7 +118,7 @@ async function refuseLastReplica(
       `${name} would lose its last complete replica, because ${namesOf(staying)} did not get in sync.`,
       {
         reason: 'replica-not-ready',
-        hint: `Try again when that copy is complete, or remove ${namesOf(staying)} first. To find the cause: ${advice`trib check ${name}`}`,
+        hint: say`Try again when that copy is complete, or remove ${namesOf(staying)} first. To find the cause: ${advice`trib check ${name}`}`,
       },
     ),
   );

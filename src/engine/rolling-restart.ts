@@ -6,8 +6,8 @@
 import type { Topology } from '../cluster/model/topology.ts';
 import type { OperationOptions } from '../context/options.ts';
 import type { Restarts } from '../context/restart-options.ts';
+import { withFlag } from '../core/advice.ts';
 import { TribError } from '../core/errors.ts';
-import { withFlag } from '../core/hint.ts';
 import type { Plan } from '../plan/plan.ts';
 import type { Inspector } from '../preflight/inspector.ts';
 import { judge, refuseObjections } from '../preflight/rules.ts';

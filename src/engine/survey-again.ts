@@ -14,7 +14,7 @@ import {
 } from '../cluster/model/topology.ts';
 import { note, type TribEvent } from '../context/events.ts';
 import { Conflict } from '../context/jobs/conflict.ts';
-import { advice } from '../core/advice.ts';
+import { advice, joinText, say, type Text } from '../core/advice.ts';
 import { counted } from '../core/counted.ts';
 import { TribError } from '../core/errors.ts';
 import { inventoriesOf } from '../move/journal/inventories.ts';
@@ -53,7 +53,7 @@ export async function* surveyAgain(
   const heading = 'The cluster has changed since the plan was made:';
   const reasons = [...whyNotAsApproved(plan, approved, now), ...emptiedMasters(plan, approved, now)];
   if (reasons.length > 0) {
-    throw new Conflict([heading, ...changes, ...reasons].join('\n  '), {
+    throw new Conflict(joinText([heading, ...changes, ...reasons], '\n  '), {
       unchanged: true,
       hint: 'Run the command again for a new plan.',
     });
@@ -76,7 +76,7 @@ export async function surveyMembers(
 }
 
 /** The account starts from the present cluster, so it would hide what such a restart has cost. A repair is what follows a loss. */
-function emptiedMasters({ operation, steps }: Plan, approved: Topology, now: Topology): string[] {
+function emptiedMasters({ operation, steps }: Plan, approved: Topology, now: Topology): Text[] {
   return (operationTraits[operation].followsLosses ? [] : inventoriesOf(steps, approved)).flatMap(
     (before) => {
       const { role, view } = nodeById(now, before.id) ?? {};
@@ -84,7 +84,7 @@ function emptiedMasters({ operation, steps }: Plan, approved: Topology, now: Top
         view !== undefined &&
         hasRestarted(before, view) &&
         view.keyCount < before.keys
-        ? `${nameOfRef(before)} has ${counted(view.keyCount, 'key')}, and had ${before.keys} before. Its replicas may still have the others: see ${advice`trib check ${nameOfRef(before)}`}.`
+        ? say`${nameOfRef(before)} has ${counted(view.keyCount, 'key')}, and had ${before.keys} before. Its replicas may still have the others: see ${advice`trib check ${nameOfRef(before)}`}.`
         : [];
     },
   );

@@ -5,8 +5,8 @@ import type { Topology } from '../cluster/model/topology.ts';
 import type { Context } from '../context/context.ts';
 import type { TribEvent } from '../context/events.ts';
 import type { TargetOptions } from '../context/options.ts';
+import { asAlternative, describeRemedy, say, withFlag } from '../core/advice.ts';
 import { TribError } from '../core/errors.ts';
-import { asAlternative, withFlag } from '../core/hint.ts';
 import { NotClustered } from '../survey/outage.ts';
 import { surveySettled } from './settle.ts';
 
@@ -27,7 +27,9 @@ function withFlagNamed(error: unknown): never {
   if (!(error instanceof NotClustered)) throw error;
   const hint = [
     withFlag('If this single server is meant to receive the keys, add --standalone.', '--standalone'),
-    ...error.parts.map(({ text }) => asAlternative(`If it is meant to be a node of a cluster: ${text}`)),
+    ...error.remedies.map((remedy) =>
+      asAlternative(say`If it is meant to be a node of a cluster: ${describeRemedy(remedy)}`),
+    ),
   ];
-  throw new NotClustered(error.code, error.message, { ...error.asCause, hint });
+  throw new NotClustered(error.code, error.text, { ...error.asCause, hint });
 }

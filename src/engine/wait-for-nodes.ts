@@ -5,9 +5,9 @@ import { bindQuestion } from '../client/dial.ts';
 import { ClientPool } from '../client/pool.ts';
 import { type Context, stillWaiting } from '../context/context.ts';
 import { note } from '../context/events.ts';
+import { joinText, orWithFlag } from '../core/advice.ts';
 import { formatDuration } from '../core/duration.ts';
 import { TribError } from '../core/errors.ts';
-import { orWithFlag } from '../core/hint.ts';
 import { poll } from '../core/poll.ts';
 import { type Address, formatAddress } from '../protocol/text/addresses.ts';
 import { SharedAddress } from '../survey/addresses.ts';
@@ -44,7 +44,7 @@ export async function waitForNodes(
   );
   let suspectsBind = false;
   const reasonsOf = (error: unknown): string[] => {
-    suspectsBind ||= error instanceof TribError && error.parts.includes(bindQuestion);
+    suspectsBind ||= error instanceof TribError && error.remedies.includes(bindQuestion);
     return temporaryReason(error);
   };
   const findMissing = async (): Promise<string[]> => {
@@ -63,7 +63,7 @@ export async function waitForNodes(
       stillWaiting(context, missing[0] as string, missing.length);
     },
     giveUp: (missing) =>
-      new TribError('timeout', [`Not all nodes are ready after ${limit}:`, ...missing].join('\n  '), {
+      new TribError('timeout', joinText([`Not all nodes are ready after ${limit}:`, ...missing], '\n  '), {
         unchanged: true,
         hint: [
           orWithFlag(

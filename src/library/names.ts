@@ -181,6 +181,13 @@ function withSuggestion(name: string): string {
   return `${JSON.stringify(name)}${meant === undefined ? '' : ` (did you mean "${meant}"?)`}`;
 }
 
+/** Returns the option that stands for a flag such as "--allow-data-loss", if there is one. */
+export function optionFor(flag: string): string | undefined {
+  const name = flag.slice(2).replace(/-(.)/g, (_, letter: string) => letter.toUpperCase());
+  if (known.has(name)) return name;
+  return name in moveOptions ? `moveOptions.${name}` : undefined;
+}
+
 /** `shape` has the options of the operation that choose keys. Throws a TribError ("usage"). */
 export function checkNames(options: object, shape: object): void {
   const members = new Map<string, unknown>(Object.entries(membersOf(options)));

@@ -3,6 +3,7 @@
 import { tlsSettings } from '../client/tls.ts';
 import { type TribEvent, warning } from '../context/events.ts';
 import type { OperationOptions, SeededOptions } from '../context/options.ts';
+import { type ShownEvent, shownEvent } from '../context/shown-events.ts';
 import { hideSecrets } from '../core/secrets.ts';
 import type { Selection } from '../core/selection.ts';
 import { membersOf } from '../engine/with-context.ts';
@@ -54,8 +55,8 @@ import { verify as runVerify } from '../operations/verify/run.ts';
 import { wait as runWait } from '../operations/wait/run.ts';
 import { type Address, chosenDatabase, type Endpoint, parseEndpoints } from '../protocol/text/addresses.ts';
 import { targetDatabase } from '../transfer/live/slash-zero.ts';
-import { withLoginOptions } from './login-hints.ts';
 import { checkNames, type KnownOption } from './names.ts';
+import { withOptionHints } from './option-hints.ts';
 import {
   commonShape,
   isRecord,
@@ -86,6 +87,8 @@ type WithSeeds<Options> = Omit<Options, 'seeds'> & {
   readonly seeds: Seeds;
 };
 type Operation<Options> = (options: Options) => AsyncGenerator<TribEvent, void>;
+type Events = AsyncGenerator<ShownEvent, void>;
+type PublicOperation<Options> = (options: Options) => Events;
 
 /** The options take precedence over the password and scheme of a URL. */
 function withSeeds<Options extends SeededOptions>(
@@ -135,7 +138,7 @@ function urlsIn(seeds: unknown): string[] {
 function checked<Options extends OperationOptions>(
   shape: Shape,
   operation: Operation<Options> & NoInfer<Record<Exclude<keyof Options, KnownOption>, 'not in knownOptions'>>,
-): Operation<Options> {
+): PublicOperation<Options> {
   return async function* (options) {
     if (isRecord(options)) checkNames(options, shape);
     refuseWrong(options, { ...shape, ...commonShape }, 'options');
@@ -143,9 +146,10 @@ function checked<Options extends OperationOptions>(
     const { credentials, sourceCredentials, client, secretValue } = options;
     const logins = [credentials, sourceCredentials, client?.credentials, client?.proxy, client?.sourceProxy];
     try {
-      yield* hiding([...logins, { password: secretValue }], operation, options);
+      for await (const event of hiding([...logins, { password: secretValue }], operation, options))
+        yield shownEvent(event);
     } catch (error) {
-      throw withLoginOptions(error);
+      throw withOptionHints(error);
     }
   };
 }
@@ -211,7 +215,7 @@ const replicateOne = checked(shapes.replicate, withSeeds<ReplicateOptions>(runRe
 const spreadReplicas = checked(shapes.spreadReplicas, withSeeds<SpreadReplicasOptions>(runReplicate));
 
 /** Gives a replica another master. With `spread`, distributes all replicas evenly across the masters. */
-export const replicate: Operation<
+export const replicate: PublicOperation<
   (WithSeeds<ReplicateOptions> & OneReplica) | WithSeeds<SpreadReplicasOptions>
 > = (options) => (options?.spread === true ? spreadReplicas(options) : replicateOne(options));
 
@@ -228,7 +232,6 @@ async function* reshardAsGiven(
 
 type AnyReshard =
   WithSeeds<ReshardByCountOptions> | WithSeeds<ReshardByRangeOptions> | WithSeeds<ReshardOptions>;
-type Events = AsyncGenerator<TribEvent, void>;
 /**
  * Editors show the comments of options only for overloads. The form with a callback comes first, so that the
  * callback gets its type, and last, because `Parameters<typeof reshard>` reads the last overload.

@@ -4,8 +4,8 @@
  */
 
 import { spawnSync } from 'node:child_process';
+import { withFlag } from '../core/advice.ts';
 import { TribError } from '../core/errors.ts';
-import { withFlag } from '../core/hint.ts';
 import { versionFrom } from '../protocol/text/server-replies.ts';
 import { childEnvironment } from './child-environment.ts';
 import type { Directives } from './directives.ts';

@@ -10,7 +10,7 @@ import { asFailure, ifFailed, ReplyError } from '../client/command.ts';
 import { Connection } from '../client/connection.ts';
 import { isRefused } from '../client/dial.ts';
 import type { TlsSettings } from '../client/tls.ts';
-import { commandLine } from '../core/advice.ts';
+import { advice, say } from '../core/advice.ts';
 import type { Clock } from '../core/clock.ts';
 import { TribError } from '../core/errors.ts';
 import {
@@ -158,7 +158,7 @@ export async function provenByPort<Node extends NodeProcess & NodePort>(
     'unsafe',
     `trib cannot tell whether process ${node.pid} is the node on port ${node.port}.`,
     {
-      hint: `Nothing was stopped. Stop each node, as with ${commandLine`redis-cli -p ${node.port} shutdown`}, and run the command again.`,
+      hint: say`Nothing was stopped. Stop each node, as with ${advice`redis-cli -p ${node.port} shutdown`}, and run the command again.`,
     },
   );
 }

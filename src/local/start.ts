@@ -119,7 +119,7 @@ export async function startNodes(
       const portTaken = error instanceof TribError && error.reason === 'port-taken';
       if (!portTaken || attempt === maxPortAttempts) throw error;
       if (request.firstPort !== 0)
-        throw new TribError('failed', error.message, { hint: otherPortHint, cause: error });
+        throw new TribError('failed', error.text, { hint: otherPortHint, cause: error });
     }
   }
 }

@@ -10,7 +10,7 @@ import { OtherServer } from '../client/proof.ts';
 import { isFailing } from '../cluster/model/merge.ts';
 import { joinLimits } from '../context/context.ts';
 import { Conflict } from '../context/jobs/conflict.ts';
-import { advice } from '../core/advice.ts';
+import { advice, say } from '../core/advice.ts';
 import { listOf } from '../core/counted.ts';
 import { TribError } from '../core/errors.ts';
 import { poll } from '../core/poll.ts';
@@ -262,7 +262,7 @@ export function unfinishedSlots(step: MoveSlots, views: Views): Map<number, Slot
     throw new Conflict(
       `Slots ${formatRanges(rangesOf(foreign), ',')} belong to neither ${names}, or are open towards another node.`,
       {
-        hint: `If a move of them was interrupted, finish it first: ${advice`trib resume ${formatAddress(source.address)}`}. Otherwise the cluster has changed since the plan was made. Make a new plan.`,
+        hint: say`If a move of them was interrupted, finish it first: ${advice`trib resume ${formatAddress(source.address)}`}. Otherwise the cluster has changed since the plan was made. Make a new plan.`,
       },
     );
   }

@@ -3,7 +3,7 @@
 import { type Command, isBarred, type Reply, ReplyError, refusal } from '../client/command.ts';
 import type { NodeClient } from '../client/node-client.ts';
 import { isWaitedFor } from '../client/waiting.ts';
-import { advice } from '../core/advice.ts';
+import { advice, say } from '../core/advice.ts';
 import { inChunks } from '../core/collections.ts';
 import { TribError } from '../core/errors.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
@@ -130,7 +130,7 @@ export function refuseAny(client: NodeClient, commands: readonly Command[], repl
     if (!(reply instanceof ReplyError)) continue;
     if (isNotMasterError(reply.message)) {
       throw new TribError('unsafe', `${formatAddress(client.address)} is no longer a master.`, {
-        hint: `It failed over while slots were moving. See ${advice`trib check`}, then make a new plan.`,
+        hint: say`It failed over while slots were moving. See ${advice`trib check`}, then make a new plan.`,
       });
     }
     if (lacksReplicas(reply)) throw new SetSlotNotReplicated(client);

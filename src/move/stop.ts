@@ -3,9 +3,8 @@
 import { ifFailed, ReplyError } from '../client/command.ts';
 import { ReplicasBehind } from '../context/guards/stops.ts';
 import { closeAbandoned } from '../context/jobs/late-commands.ts';
-import { advice } from '../core/advice.ts';
+import { advice, asAlternative, asState, say } from '../core/advice.ts';
 import { TribError } from '../core/errors.ts';
-import { asAlternative, asState } from '../core/hint.ts';
 import type { MoveSlots } from '../plan/plan.ts';
 import { stepsOf } from '../plan/steps/kinds.ts';
 import { formatRanges, rangesOf, SlotSet } from '../protocol/slots/slot-set.ts';
@@ -55,10 +54,10 @@ export async function stopMove(step: MoveSlots, error: TribError, context: MoveC
           asState(
             `Slots ${formatRanges(rangesOf(open), ',')} stay open; clients reach their keys on both masters.`,
           ),
-          asAlternative(`To undo their move: ${advice`trib fix ${source} --roll-back`}`),
+          asAlternative(say`To undo their move: ${advice`trib fix ${source} --roll-back`}`),
         ];
-  const hint = [...error.parts, ...state];
-  return new MoveStopped(error.code, error.message, { ...error.asCause, hint });
+  const hint = [...error.remedies, ...state];
+  return new MoveStopped(error.code, error.text, { ...error.asCause, hint });
 }
 
 /** Returns the slots that stay open; undefined if an end has failed over. */

@@ -3,7 +3,7 @@
 import { isTemporary } from '../client/command.ts';
 import type { NodeClient } from '../client/node-client.ts';
 import { type StepContext, stillWaiting, waitFor } from '../context/context.ts';
-import { advice } from '../core/advice.ts';
+import { advice, say } from '../core/advice.ts';
 import { TribError } from '../core/errors.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
 
@@ -21,7 +21,7 @@ export async function untilTargetServes(
     String(await client.callOrFail(['CLUSTER', 'INFO'], { repeatable: true })).includes('cluster_state:fail');
   const giveUp = () =>
     new TribError('timeout', `${name} refuses clients (CLUSTERDOWN), so no slot was moved to it.`, {
-      hint: `To find the cause, run ${advice`trib check ${name}`}`,
+      hint: say`To find the cause, run ${advice`trib check ${name}`}`,
     });
   await waitFor(context, giveUp, async () => {
     if (!(await isDown(target)) || (await isDown(source))) return undefined;

@@ -7,9 +7,16 @@ import { explainInParts } from '../cluster/findings/diagnosis.ts';
 import { findProblems } from '../cluster/findings/health.ts';
 import { nameOfNode, nodeById, replicasOf, type Topology } from '../cluster/model/topology.ts';
 import { seedsOf } from '../cluster/remedies/remedy.ts';
-import { advice } from '../core/advice.ts';
+import {
+  advice,
+  adviceKey,
+  asAlternative,
+  distinctAdvice,
+  type Hint,
+  say,
+  type Text,
+} from '../core/advice.ts';
 import { counted } from '../core/counted.ts';
-import { asAlternative, type Hint } from '../core/hint.ts';
 import { SlotSet } from '../protocol/slots/slot-set.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
 import { withNewMaster } from './new-masters.ts';
@@ -23,7 +30,7 @@ import { containsKeys, distinctNodes, idsOf, type NodeRef, nameOfRef } from './s
 import { wipedBy } from './steps/wipe.ts';
 
 /** Reasons why the rest of the plan cannot be executed, a sentence each; empty if it can. */
-export function whyStale(plan: Plan, topology: Topology): string[] {
+export function whyStale(plan: Plan, topology: Topology): Text[] {
   const missing = needed(plan.steps, topology).filter(({ id }) => nodeById(topology, id)?.view === undefined);
   if (missing.length > 0) {
     if (plan.standalone) return [`${formatAddress(plan.seed)} has restarted, or is another server now.`];
@@ -42,10 +49,10 @@ export function whyStale(plan: Plan, topology: Topology): string[] {
   if (plan.operation === 'create') return [...strangers(plan, topology), ...reasons];
   return operationTraits[plan.operation].worksOnProblems
     ? reasons
-    : [...new Set([...reasons, ...problems(plan, topology)])];
+    : distinctAdvice([...reasons, ...problems(plan, topology)]);
 }
 
-function whyNotSteps({ operation, steps }: Plan, topology: Topology): string[] {
+function whyNotSteps({ operation, steps }: Plan, topology: Topology): Text[] {
   const settled = slotsSettledIn(steps);
   const reasons: string[] = [];
   let expected = topology;
@@ -69,12 +76,12 @@ export function withoutDoneMoves(plan: Plan, topology: Topology): Plan {
 export function remedyFor(plan: Plan, topology: Topology): Hint {
   const seed = seedsOf(topology);
   if (plan.standalone)
-    return `Drop the plan with ${advice`trib resume ${seed} --forget`}, and repeat the command that made it. That skips the keys that are there.`;
+    return say`Drop the plan with ${advice`trib resume ${seed} --forget`}, and repeat the command that made it. That skips the keys that are there.`;
   const silent = topology.nodes.filter(({ view, slotCount }) => view === undefined && slotCount > 0);
   const needs = new Set(needed(plan.steps, topology).map(({ id }) => id));
   const lost = silent.filter(({ id }) => needs.has(id));
-  const passing = [...promotedLeavers(plan.steps, topology), ...problems(plan, topology)];
-  const hasOnlyProblems = whyStale(plan, topology).every((reason) => passing.includes(reason));
+  const passing = [...promotedLeavers(plan.steps, topology), ...problems(plan, topology)].map(adviceKey);
+  const hasOnlyProblems = whyStale(plan, topology).every((reason) => passing.includes(adviceKey(reason)));
   const absent = stepsOf(plan.steps, 'join').find(
     ({ node }) => needs.has(node.id) && nodeById(topology, node.id)?.view === undefined,
   );
@@ -83,14 +90,14 @@ export function remedyFor(plan: Plan, topology: Topology): Hint {
     return [
       `If ${nameOfRef(absent.node)} can be started again, do that and run this command again.`,
       asAlternative(
-        `Otherwise drop the plan with ${advice`trib resume ${seed} --forget`}, and see ${advice`trib check ${seed}`}.`,
+        say`Otherwise drop the plan with ${advice`trib resume ${seed} --forget`}, and see ${advice`trib check ${seed}`}.`,
       ),
     ];
   if (lost.length === 0)
     return hasOnlyProblems ? 'Once that is resolved, run this command again.' : 'Make a new plan.';
   return [
     ...explainInParts(topology, findProblems(topology)),
-    `If no shard was given up, continue with: ${advice`trib resume ${seed}`}`,
+    say`If no shard was given up, continue with: ${advice`trib resume ${seed}`}`,
   ];
 }
 
@@ -117,7 +124,7 @@ function needed(steps: readonly Step[], topology: Topology): NodeRef[] {
 }
 
 /** Replicas that are to leave the cluster, but have become masters with slots. */
-function promotedLeavers(steps: readonly Step[], topology: Topology): string[] {
+function promotedLeavers(steps: readonly Step[], topology: Topology): Text[] {
   const givers = new Set(
     steps.flatMap((step) => {
       if (step.kind === 'move-slots') return [step.source.id];
@@ -131,8 +138,8 @@ function promotedLeavers(steps: readonly Step[], topology: Topology): string[] {
     const way =
       heir === undefined
         ? 'give it a replica and use trib failover, or move them to other masters with trib del-node --drain.'
-        : `let its replica take over: ${advice`trib failover ${seedsOf(topology)} ${nameOfNode(heir)}`}`;
-    return [`${nameOfNode(node)} has ${counted(node.slotCount, 'slot')} now. Before it can leave, ${way}`];
+        : say`let its replica take over: ${advice`trib failover ${seedsOf(topology)} ${nameOfNode(heir)}`}`;
+    return [say`${nameOfNode(node)} has ${counted(node.slotCount, 'slot')} now. Before it can leave, ${way}`];
   });
 }
 
@@ -148,7 +155,7 @@ function strangers(plan: Plan, topology: Topology): string[] {
   });
 }
 
-function problems(plan: Plan, topology: Topology): string[] {
+function problems(plan: Plan, topology: Topology): Text[] {
   const moves = plan.steps.flatMap((step) => {
     if (step.kind !== 'move-slots' || kindOf(step).needs(step, topology).length === 0) return [];
     const [source, target] = [nodeById(topology, step.source.id), nodeById(topology, step.target.id)];

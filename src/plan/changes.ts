@@ -9,6 +9,7 @@ import {
   type Topology,
 } from '../cluster/model/topology.ts';
 import { isDeposed } from '../cluster/outages/broken-moves.ts';
+import { adviceKey, type Text } from '../core/advice.ts';
 import { formatRanges, SlotSet } from '../protocol/slots/slot-set.ts';
 import { whyStale } from './assess.ts';
 import { followFailovers, withSuccessions } from './follow-failovers.ts';
@@ -50,11 +51,11 @@ function changeOf(old: ClusterNode | undefined, node: ClusterNode, now: Topology
 }
 
 /** Reasons why the plan would now fail, or do more than what was approved; a sentence each. */
-export function whyNotAsApproved(plan: Plan, before: Topology, found: Topology): string[] {
+export function whyNotAsApproved(plan: Plan, before: Topology, found: Topology): Text[] {
   const now = withSuccessions(found, plan);
-  const known = new Set(whyStale(plan, before));
+  const known = new Set(whyStale(plan, before).map(adviceKey));
   return [
-    ...whyStale(followFailovers(plan, now), now).filter((reason) => !known.has(reason)),
+    ...whyStale(followFailovers(plan, now), now).filter((reason) => !known.has(adviceKey(reason))),
     ...(operationTraits[plan.operation].finishesOtherPlans ? [] : changedSources(plan, before, now)),
     ...(plan.operation !== 'create' && plan.steps.some(takesByForce) ? newOwners(before, now) : []),
   ];

@@ -5,10 +5,9 @@ import { isAlone, knowsMembers } from '../cluster/model/node-state.ts';
 import type { Topology } from '../cluster/model/topology.ts';
 import { type ClusterNode, nameOfNode, namesOf } from '../cluster/model/topology.ts';
 import { redisCli, seedsOf } from '../cluster/remedies/remedy.ts';
-import { advice, inMessage } from '../core/advice.ts';
+import { advice, type Hint, say } from '../core/advice.ts';
 import { counted } from '../core/counted.ts';
 import { TribError } from '../core/errors.ts';
-import type { Hint } from '../core/hint.ts';
 import { SLOT_COUNT } from '../protocol/slots/key-slot.ts';
 
 /** Throws a TribError ("unsafe") that says what the node contains. `cluster`: the one that it is to join. */
@@ -25,19 +24,18 @@ export function refuseUsed(node: ClusterNode, cluster: Topology): void {
 function adviceFor(node: ClusterNode, cluster: Topology): Hint {
   if (node.view !== undefined && knowsMembers(cluster, node.view) && node.slotCount === 0)
     return {
-      text: `It was a member of this cluster, and was not reset when it left. Finish its removal, which deletes its keys, and then run this command again: ${advice`trib del-node ${seedsOf(cluster)} ${nameOfNode(node)} --if-exists`}`,
-      role: 'step',
-      givesUpData: node.view.keyCount > 0,
+      text: say`It was a member of this cluster, and was not reset when it left. Finish its removal, which deletes its keys, and then run this command again: ${advice`trib del-node ${seedsOf(cluster)} ${nameOfNode(node)} --if-exists`}`,
+      ...(node.view.keyCount > 0 && { discards: 'its keys' }),
     };
   if (isAlone(node) && node.view?.keyCount === 0)
-    return `It has no keys and no peers. Reset it, and then run this command again: ${inMessage(redisCli(node, 'cluster', 'reset', 'hard'))}`;
+    return say`It has no keys and no peers. Reset it, and then run this command again: ${redisCli(node, 'cluster', 'reset', 'hard')}`;
   // A server claims the slots of the keys that it loads.
   const ofSharedFile =
     node.slotCount > 0
       ? ' If it has loaded the file of a node in the same dir, FLUSHALL would empty that file: stop it with SHUTDOWN NOSAVE, and give it a dir of its own.'
       : '';
   return !isAlone(node) || node.slotCount === SLOT_COUNT
-    ? `It is part of a cluster already. Use another node, or see that cluster: ${advice`trib check ${nameOfNode(node)}`}`
+    ? say`It is part of a cluster already. Use another node, or see that cluster: ${advice`trib check ${nameOfNode(node)}`}`
     : `Use another node, or run FLUSHALL${node.slotCount > 0 ? ' and CLUSTER RESET' : ''} on this one if its data is not needed.${ofSharedFile}`;
 }
 

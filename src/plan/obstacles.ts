@@ -1,6 +1,6 @@
 /** Finds cluster problems that make a change unsafe. Pure. */
 
-import { partsOfCures, withMergedCauses } from '../cluster/findings/diagnosis.ts';
+import { curesOf, withMergedCauses } from '../cluster/findings/diagnosis.ts';
 import type { Finding } from '../cluster/findings/finding.ts';
 import { findProblems } from '../cluster/findings/health.ts';
 import { stillPassing } from '../cluster/model/readiness.ts';
@@ -13,9 +13,17 @@ import {
 } from '../cluster/model/topology.ts';
 import { deadPredecessors } from '../cluster/outages/broken-moves.ts';
 import { seedsOf } from '../cluster/remedies/remedy.ts';
-import { advice } from '../core/advice.ts';
+import {
+  advice,
+  adviceKey,
+  asState,
+  distinctAdvice,
+  type Hint,
+  hintText,
+  say,
+  type Text,
+} from '../core/advice.ts';
 import { TribError } from '../core/errors.ts';
-import { asState, type Hint } from '../core/hint.ts';
 import type { Reason } from '../core/reasons.ts';
 import { formatRanges, rangesOf, SlotSet } from '../protocol/slots/slot-set.ts';
 import type { Transfer } from './steps/move-slots.ts';
@@ -47,7 +55,7 @@ export function refuseNewMembers(topology: Topology, doing: string, leaving = ''
   const isAwaited = topology.nodes.some((node) =>
     deadPredecessors(topology, node).some(({ id }) => id === leaving),
   );
-  refuse(doing, topology, obstacles(topology, { there, known: none, closed: isAwaited ? none : every }));
+  refuse(doing, topology, { there, known: none, closed: isAwaited ? none : every });
 }
 
 /**
@@ -56,12 +64,12 @@ export function refuseNewMembers(topology: Topology, doing: string, leaving = ''
  */
 export function refuseUnwritable(topology: Topology, doing: string): void {
   const there = (id: string): boolean => holdsSlots(topology, id);
-  refuse(doing, topology, obstacles(topology, { there, known: none, closed: none }));
+  refuse(doing, topology, { there, known: none, closed: none });
 }
 
 /** Throws a TribError ("unsafe") if slots cannot be moved. `doing`: "resharding". */
 export function refuseMoves(topology: Topology, moves: readonly Move[], doing: string): void {
-  refuse(doing, topology, obstaclesToMoves(topology, moves));
+  refuse(doing, topology, needsOfMoves(topology, moves));
 }
 
 /**
@@ -74,19 +82,22 @@ export function refuseTransfers(
   involved: readonly ClusterNode[],
   doing: string,
 ): void {
-  refuse(doing, topology, obstaclesToMoves(topology, transfers, involved));
+  refuse(doing, topology, needsOfMoves(topology, transfers, involved));
   const open = mastersOf(topology).flatMap((node) => openBesides(topology, node, transfers));
   if (open.length > 0)
     throw refusal(doing, 'cluster-unhealthy', [
       ...open.map(asState),
-      `Finish or cancel that move first: ${advice`trib fix ${seedsOf(topology)}`}`,
+      say`Finish or cancel that move first: ${advice`trib fix ${seedsOf(topology)}`}`,
     ]);
 }
 
 /** Reasons why slots cannot be moved, followed by their remedies. */
-export function whyNotMoved(topology: Topology, moves: readonly Move[]): string[] {
-  const findings = obstaclesToMoves(topology, moves);
-  return [...findings.map(({ message }) => message), ...new Set(findings.flatMap(({ cure }) => cure ?? []))];
+export function whyNotMoved(topology: Topology, moves: readonly Move[]): Text[] {
+  const findings = obstacles(findProblems(topology), topology, needsOfMoves(topology, moves));
+  return [
+    ...findings.map(({ message }) => message),
+    ...distinctAdvice(findings.flatMap(({ cure }) => (cure ? hintText(cure, ' ') : []))),
+  ];
 }
 
 /**
@@ -94,23 +105,23 @@ export function whyNotMoved(topology: Topology, moves: readonly Move[]): string[
  * they belong to an interrupted move and are moved first. Replicas and masters without slots may be unreachable.
  * `involved`: masters besides the ends that all others must know.
  */
-function obstaclesToMoves(
+function needsOfMoves(
   topology: Topology,
   moves: readonly Move[],
   involved: readonly ClusterNode[] = [],
-): Finding[] {
+): Needs {
   const ends = new Set(moves.flatMap(({ source, target }) => [source.id, target.id]));
   const known = new Set([...ends, ...involved.map(({ id }) => id)]);
-  return obstacles(topology, {
+  return {
     there: (id) => ends.has(id) || holdsSlots(topology, id),
     known: (id) => known.has(id),
     closed: (id) => !isPartOf(topology, id, moves),
-  });
+  };
 }
 
 /** The findings that stand in the way. */
-function obstacles(topology: Topology, { there, known, closed }: Needs): Finding[] {
-  return findProblems(topology).filter(({ kind, severity, nodes }) => {
+function obstacles(all: readonly Finding[], topology: Topology, { there, known, closed }: Needs): Finding[] {
+  return all.filter(({ kind, severity, nodes }) => {
     if (severity !== 'error') return false;
     switch (kind) {
       case 'master-unavailable':
@@ -137,18 +148,19 @@ function obstacles(topology: Topology, { there, known, closed }: Needs): Finding
   });
 }
 
-function refuse(doing: string, topology: Topology, findings: readonly Finding[]): void {
+function refuse(doing: string, topology: Topology, needs: Needs): void {
+  const all = findProblems(topology);
+  const findings = obstacles(all, topology, needs);
   if (findings.length === 0) return;
   const isSettling =
     findings.every(({ kind }) => kind === 'disagreement' || kind === 'unknown-node') &&
     stillPassing(topology).length > 0;
   const isMasterDown = findings.some(({ kind }) => kind === 'master-unavailable');
   const otherwise = isMasterDown ? 'masters-unreachable' : 'cluster-unhealthy';
-  const all = findProblems(topology);
-  const parts = [...findings.map(({ message }) => asState(message)), ...partsOfCures(findings, all)];
+  const parts = [...findings.map(({ message }) => asState(message)), ...curesOf(findings)];
   // A symptom has the cure of its cause.
-  const cures = new Set(findings.map(({ cure, message }) => cure ?? message));
-  const causes = all.filter(({ cure, message }) => cures.has(cure ?? message));
+  const cures = new Set(findings.flatMap(({ cure }) => (cure ? adviceKey(cure) : [])));
+  const causes = all.filter((one) => findings.includes(one) || cures.has(adviceKey(one.cure)));
   throw refusal(
     doing,
     isSettling ? 'cluster-unsettled' : otherwise,

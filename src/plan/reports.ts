@@ -1,4 +1,6 @@
 /** Defines what trib reports as data: the preflight and the account of a plan, the state of a sync, and differences. */
+import type { Remedy, Text } from '../core/advice.ts';
+import type { Reason } from '../core/reasons.ts';
 import type { ValueDifference } from '../protocol/rdb/difference.ts';
 import type { SlotRange } from '../protocol/slots/slot-set.ts';
 import type { Address } from '../protocol/text/addresses.ts';
@@ -14,21 +16,25 @@ export interface Cost {
 }
 
 export interface Preflight {
-  readonly results: readonly RuleResult[];
+  readonly results: readonly PreflightResult[];
   /** For each node that receives keys or becomes a master. */
   readonly memory: readonly MemoryEstimate[];
 }
 
-export interface RuleResult {
-  /** Name of the rule: "room". */
-  readonly rule: string;
+export interface PreflightResult {
+  /** Name of the rule: "room". The preflight adds it to what a rule returns. */
+  readonly rule?: string;
   /** "unknown": a fact could not be read. Only "refused" prevents the work. */
   readonly outcome: 'passed' | 'note' | 'warning' | 'unknown' | 'refused';
-  readonly message: string;
+  readonly message: Text;
   /** For terminals: the message of a note with a shorter list of nodes, if that is long. */
   readonly summary?: string;
   /** What the operator can do about it. */
-  readonly remedy?: string;
+  readonly remedies?: readonly Remedy[];
+  /** The reason of the error after a refusal, if it is not that of the rule. */
+  readonly reason?: Reason;
+  /** Marks a note that most moves have. Terminals show these short sentences together. */
+  readonly brief?: string;
   /** What is unknown, without the node. People see one warning for each such fact of a rule. */
   readonly fact?: string;
   /** Only if a fact is unknown because a node denies a command. */
@@ -75,7 +81,7 @@ export interface Account {
   readonly lost?: number;
   readonly lostSlots?: readonly SlotRange[];
   /** Present if trib cannot tell whether keys were lost: the reason. */
-  readonly doubt?: string;
+  readonly doubt?: Text;
   /** Present if anything is lost or in doubt. */
   readonly failures?: readonly FailureReport[];
   /** What earlier runs of the same move have reported. */

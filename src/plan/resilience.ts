@@ -1,7 +1,7 @@
 /** Finds how a plan weakens a cluster: masters that become replicas, too few voters, shards without a replica. Pure. */
 
 import { fewestMasters } from '../cluster/placement/new-cluster.ts';
-import { advice } from '../core/advice.ts';
+import { advice, say, type Text } from '../core/advice.ts';
 import { counted } from '../core/counted.ts';
 import type { Roles } from './predict-roles.ts';
 
@@ -26,14 +26,14 @@ function holdersOf(roles: Roles): string[] {
 }
 
 /** A message for each master that becomes a replica in another shard. `seeds`: for the advice to drain it. */
-export function demotions(before: Roles, after: Roles, seeds?: string): string[] {
+export function demotions(before: Roles, after: Roles, seeds?: string): Text[] {
   return holdersOf(before).flatMap((id) => {
     const { name, masterId } = after.get(id) ?? {};
     const master = before.get(masterId ?? '');
     if (master === undefined || master.masterId === id) return [];
     const effect = `${name} will become a replica of ${master.name}, which takes its last slot.`;
     if (seeds === undefined) return effect;
-    return `${effect} To keep it a master, give its slots to all other masters instead: ${advice`trib drain ${seeds} ${name ?? id}`}`;
+    return say`${effect} To keep it a master, give its slots to all other masters instead: ${advice`trib drain ${seeds} ${name ?? id}`}`;
   });
 }
 

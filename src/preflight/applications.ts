@@ -2,27 +2,18 @@
 
 import { nodeById, type Topology } from '../cluster/model/topology.ts';
 import { compareUsers, losesAllChannels, refusesLogins } from '../cluster/settings/acl-users.ts';
-import { advice } from '../core/advice.ts';
+import { advice, asAlternative, say, withFlag } from '../core/advice.ts';
 import { listOf } from '../core/counted.ts';
-import { asAlternative, withFlag } from '../core/hint.ts';
 import { indexBeforeMoves } from '../plan/hold-followers.ts';
 import { operationTraits } from '../plan/operation-traits.ts';
 import { type Plan, refTo, type Step } from '../plan/plan.ts';
+import type { PreflightResult } from '../plan/reports.ts';
 import { runIdOf } from '../protocol/text/history.ts';
 import { canRewrite } from '../protocol/text/server-bugs.ts';
 import { brandedVersion } from '../protocol/text/server-replies.ts';
 import { type Facts, type Flow, hasSource, type Server, type WithSource } from './facts.ts';
 import { differencesOf, lockedOutUsers } from './newcomers.ts';
-import {
-  forEach,
-  migrateOr,
-  type Objection,
-  type Rule,
-  refused,
-  refusedUnless,
-  unchecked,
-  warning,
-} from './rule.ts';
+import { forEach, migrateOr, type Rule, refused, refusedUnless, unchecked, warning } from './rule.ts';
 
 /** Replicas get their functions from their master, and a restore loads those of its files. */
 function flowsWithoutFunctions({ flows }: Facts): WithSource<Flow>[] {
@@ -77,7 +68,7 @@ function differingLibraries({ source, target }: Flow): string[] {
   return [...wanted].flatMap(([name, code]) => ((present.get(name) ?? code) === code ? [] : name));
 }
 
-function judgeFunctions(flow: WithSource<Flow>, { dialect, options }: Facts): Objection[] {
+function judgeFunctions(flow: WithSource<Flow>, { dialect, options }: Facts): PreflightResult[] {
   const { source, target } = flow;
   const [wanted, present] = [source.libraries, target.libraries];
   if (wanted === 'unknown') return [unread('function libraries', source, 'FUNCTION LIST')];
@@ -126,15 +117,15 @@ export function lockedOutByMove({ step, source, target }: Flow, plan: Plan, topo
   return lockedOutUsers(source.users, target.users);
 }
 
-function refuseLockout({ source, target }: WithSource<Flow>, users: string[]): Objection {
+function refuseLockout({ source, target }: WithSource<Flow>, users: string[]): PreflightResult {
   const rewrite = canRewrite(source.info) ? ['--rewrite'] : [];
   const sync = advice`trib acl sync ${source.name} --from ${source.name} ${rewrite}`;
   // `acl sync` copies no masterauth. The replicas of the target need that, and so does the target after a
   // failover.
   const cure =
     source.hasPassword && !target.hasPassword
-      ? `First set the password, which replication needs too: ${advice`trib config set ${source.name} requirepass ${rewrite}`}\nThen copy the users: ${sync}`
-      : `Copy the users first: ${sync}`;
+      ? say`First set the password, which replication needs too: ${advice`trib config set ${source.name} requirepass ${rewrite}`}\nThen copy the users: ${sync}`
+      : say`Copy the users first: ${sync}`;
   const lockOut = withFlag('Or, to lock these clients out, add --allow-downtime.', '--allow-downtime');
   return refused(
     `${target.name} would refuse the login of the ${listOf('ACL user', users)}, with which clients are logged in.`,
@@ -145,7 +136,7 @@ function refuseLockout({ source, target }: WithSource<Flow>, users: string[]): O
 function judgeUsers(
   flow: WithSource<Flow>,
   { plan, topology, newcomers, usersInUse, options }: Facts,
-): Objection[] {
+): PreflightResult[] {
   const { source, target } = flow;
   const [newSource, newcomer] = [source, target].map(({ id }) =>
     newcomers?.find(({ setup }) => setup.node.id === id),
@@ -188,11 +179,11 @@ function judgeUsers(
   const remedy =
     source.id === '' || newcomer !== undefined
       ? `Applications may be refused on ${target.name} until you run ACL SETUSER there.`
-      : `Applications may be refused on ${target.name}. If the users of ${from} are the right ones, copy them to all members of the cluster: ${advice`trib acl sync HOST:PORT --from ${from}`}`;
+      : say`Applications may be refused on ${target.name}. If the users of ${from} are the right ones, copy them to all members of the cluster: ${advice`trib acl sync HOST:PORT --from ${from}`}`;
   return messages.map((message) => warning(message, remedy));
 }
 
-function unread(what: string, { name }: Server, command: string): Objection {
+function unread(what: string, { name }: Server, command: string): PreflightResult {
   return unchecked(`The ${what} of ${name} are unknown, because it refuses ${command}.`, {
     node: name,
     command,

@@ -4,6 +4,7 @@ import { ifFailed } from '../client/command.ts';
 import type { ClientPool } from '../client/pool.ts';
 import { findIndexGaps, indexesOn, type ModuleHost, warningOfGap } from '../cluster/checks/search-indexes.ts';
 import { mastersOf, replicasOf } from '../cluster/model/topology.ts';
+import type { Text } from '../core/advice.ts';
 import { stepsOf } from '../plan/steps/kinds.ts';
 import type { End } from '../plan/steps/step-kind.ts';
 import { addedModules } from '../protocol/modules/loaded.ts';
@@ -96,7 +97,7 @@ async function askFollowers({ plan, topology, flows, outlook }: Known, ask: Ask)
 }
 
 /** Warnings about the indexes that are still missing after slots have moved: only now can Redis 8 create them. */
-export async function askIndexesLeft({ plan, modules }: Facts, pool: ClientPool): Promise<string[]> {
+export async function askIndexesLeft({ plan, modules }: Facts, pool: ClientPool): Promise<Text[]> {
   if (stepsOf(plan.steps, 'move-slots').length === 0) return [];
   const askAgain = (host: ModuleHost): Promise<ModuleHost> =>
     askModuleHost(pool.at(host), host.id, host.modules).catch(ifFailed(host));

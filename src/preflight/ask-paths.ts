@@ -30,9 +30,7 @@ import {
   type Topology,
   viewsOf,
 } from '../cluster/model/topology.ts';
-import { describeRemedy } from '../cluster/remedies/remedy.ts';
 import { filterAsync } from '../core/collections.ts';
-import { withoutFullStop } from '../core/sentence.ts';
 import { operationTraits } from '../plan/operation-traits.ts';
 import type { Plan } from '../plan/plan.ts';
 import { nameOfRef } from '../plan/plan.ts';
@@ -302,7 +300,7 @@ async function ofProtection(
   return [...members, ...newcomers.map(({ view }) => view)].map((node) => ({
     effect: 'Applications on other hosts would be refused',
     cause: `${nameOfNode(node)} is in protected mode without a password`,
-    remedy: withoutFullStop(describeRemedy(unprotectRemedy(node))),
+    remedy: unprotectRemedy(node),
     isNeeded: owners.has(node.id),
   }));
 }

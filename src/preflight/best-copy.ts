@@ -4,13 +4,13 @@ import { describeState } from '../cluster/model/node-state.ts';
 import { nameOfNode, type Topology } from '../cluster/model/topology.ts';
 import { describeAge } from '../cluster/outages/copy-age.ts';
 import { seedsOf } from '../cluster/remedies/remedy.ts';
-import { advice } from '../core/advice.ts';
+import { advice, orWithFlag, say, withFlag } from '../core/advice.ts';
 import { counted } from '../core/counted.ts';
-import { orWithFlag, withFlag } from '../core/hint.ts';
 import { type DataLoss, findDataLoss, mayDiscardKeys } from '../plan/data-loss.ts';
 import { describeStep, type NodeRef, nameOfRef } from '../plan/plan.ts';
+import type { PreflightResult } from '../plan/reports.ts';
 import { keysByNode } from '../plan/steps/wipe.ts';
-import { type Objection, type Rule, refusedUnless, unknown } from './rule.ts';
+import { type Rule, refusedUnless, unknown } from './rule.ts';
 
 export const bestCopyRule: Rule = {
   name: 'best-copy',
@@ -28,7 +28,7 @@ export const bestCopyRule: Rule = {
       ];
     if (!mayDiscardKeys(plan) && unheld.length === 0) return undefined;
     const remedy = orWithFlag(
-      `To see the copies and how to keep them: ${advice`trib check ${seedsOf(topology)}`}. To discard the keys, add --allow-data-loss.`,
+      say`To see the copies and how to keep them: ${advice`trib check ${seedsOf(topology)}`}. To discard the keys, add --allow-data-loss.`,
       '--allow-data-loss',
     );
     const losses = findDataLoss(plan, topology).map((loss) =>
@@ -38,7 +38,7 @@ export const bestCopyRule: Rule = {
   },
 };
 
-function describeUnheld(node: NodeRef): Objection {
+function describeUnheld(node: NodeRef): PreflightResult {
   const message = `${nameOfRef(node)} refuses CONFIG, so trib cannot keep it from being elected before it has the data of its new master.`;
   return unknown('election', message);
 }

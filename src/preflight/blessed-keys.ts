@@ -1,7 +1,7 @@
 /** Judges keys that travel as payloads of DUMP, and so arrive without their protection from eviction. Pure. */
 
 import { memoryOf } from '../cluster/settings/memory.ts';
-import { orWithFlag } from '../core/hint.ts';
+import { orWithFlag } from '../core/advice.ts';
 import { lostProtection } from '../move/lost-protection.ts';
 import { hasSource, isWritten } from './facts.ts';
 import { type Rule, refusedUnless } from './rule.ts';

@@ -11,11 +11,11 @@ import {
 import { seedsOf } from '../cluster/remedies/remedy.ts';
 import { openSlotsOf } from '../cluster/slots/replica-slots.ts';
 import type { Atomic } from '../context/context.ts';
-import { advice } from '../core/advice.ts';
+import { advice, orWithFlag, say, withFlag } from '../core/advice.ts';
 import { TribError } from '../core/errors.ts';
-import { orWithFlag, withFlag } from '../core/hint.ts';
 import { dialects } from '../move/atomic/dialects.ts';
 import { needsMigrate, type Plan } from '../plan/plan.ts';
+import type { PreflightResult } from '../plan/reports.ts';
 import { stepsOf } from '../plan/steps/kinds.ts';
 import { SlotSet } from '../protocol/slots/slot-set.ts';
 import { versionFrom } from '../protocol/text/server-replies.ts';
@@ -24,7 +24,7 @@ import type { Facts } from './facts.ts';
 import { hasSource } from './facts.ts';
 import { describeOtherDatabases, otherDatabaseNotes, otherDatabasesOf } from './other-databases.ts';
 import { oversized } from './request-size.ts';
-import type { Objection, Rule } from './rule.ts';
+import type { Rule } from './rule.ts';
 import { refused, withReason } from './rule.ts';
 
 /**
@@ -92,12 +92,12 @@ export const atomicRule: Rule = {
   judge: ({ plan, flows, dialect, topology }) =>
     plan.options.engine !== 'atomic'
       ? otherDatabaseNotes({ dialect, flows })
-      : flows.filter(hasSource).flatMap(({ step, source, target }): Objection[] => {
+      : flows.filter(hasSource).flatMap(({ step, source, target }): PreflightResult[] => {
           if (step.kind !== 'move-slots') return [];
           const ends = [source, target].flatMap(({ id }) => nodeById(topology, id) ?? []);
           if (new SlotSet(ends.flatMap(openSlotsOf)).within(step.slots).size > 0) {
             const remedy = orWithFlag(
-              `Finish these moves first with --engine migrate or ${advice`trib fix ${seedsOf(topology)}`}.`,
+              say`Finish these moves first with --engine migrate or ${advice`trib fix ${seedsOf(topology)}`}.`,
               '--engine migrate',
             );
             return [

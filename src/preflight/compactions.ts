@@ -2,11 +2,11 @@
 
 import { nodeById, slotOwners } from '../cluster/model/topology.ts';
 import { slotsInDoubt } from '../cluster/slots/slot-facts.ts';
+import { type Hint, orWithFlag, type Text } from '../core/advice.ts';
 import { inChunks } from '../core/collections.ts';
-import type { Hint } from '../core/hint.ts';
-import { orWithFlag } from '../core/hint.ts';
 import { unavoidable } from '../core/unavoidable.ts';
 import { type Plan, refTo } from '../plan/plan.ts';
+import type { PreflightResult } from '../plan/reports.ts';
 import { stepsOf } from '../plan/steps/kinds.ts';
 import { selectionOfStep } from '../plan/steps/restore-files.ts';
 import { type CompactionRule, crossesSlots, idOfRule } from '../protocol/modules/compaction.ts';
@@ -16,7 +16,7 @@ import { Scope } from '../transfer/live/scope.ts';
 import { aboutRules, lossesOf, maxRulesShown } from '../transfer/series/texts.ts';
 import type { Facts, Flow } from './facts.ts';
 import { mayHaveRules } from './find-rules.ts';
-import { type Objection, type Rule, refusedUnless, unknown, warning } from './rule.ts';
+import { type Rule, refusedUnless, unknown, warning } from './rule.ts';
 
 /** The commands that the script in transfer/series/create-rules.ts needs. */
 const commandsOfTarget = 'eval type ts.info ts.get ts.range ts.add ts.del ts.createrule ts.deleterule'.split(
@@ -61,10 +61,10 @@ export const compactionsRule: Rule = {
       scope.hasKey(source) && scope.hasKey(destination);
     const split = all.filter((rule) => !isWhole(rule));
     const leftOut = aboutRules(split, 'may be left out, because only one of the two time series is selected');
-    const loss = ({ message, remedy }: { message: string; remedy: Hint }): Objection =>
+    const loss = ({ message, remedy }: { message: Text; remedy: Hint }): PreflightResult =>
       refusedUnless(options.allowDataLoss, message, remedy);
     return [
-      ...unread.map(({ reason, losesRules }): Objection => {
+      ...unread.map(({ reason, losesRules }): PreflightResult => {
         const message = `It is unknown whether time series have compaction rules, which a copy would lack: ${reason}`;
         const remedy = orWithFlag(
           'Allow TS.INFO on the source. To copy the series without their rules, add --allow-data-loss.',
@@ -118,7 +118,7 @@ function untouchedSlots({ flows, topology }: Facts): SlotSet {
 }
 
 /** The warnings for rules that were still in transit when a plan ended. Those that only this process knows are all named. */
-export function unsettledRules(pending: readonly CompactionRule[], plan: Plan): string[] {
+export function unsettledRules(pending: readonly CompactionRule[], plan: Plan): Text[] {
   const planned = new Set(rulesOf(plan).map(idOfRule));
   const known = pending.filter((rule) => planned.has(idOfRule(rule)));
   const newer = pending.filter((rule) => !planned.has(idOfRule(rule)));

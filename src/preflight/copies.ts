@@ -7,10 +7,11 @@ import { shortList } from '../core/short-list.ts';
 import { assumedMigrations, blocksToDelete } from '../move/atomic/deletion-time.ts';
 import { inPieces } from '../plan/hold-followers.ts';
 import type { FullSync } from '../plan/predict-roles.ts';
+import type { PreflightResult } from '../plan/reports.ts';
 import { kindOf, stepsOf } from '../plan/steps/kinds.ts';
 import { isBundledNode } from '../protocol/text/server-replies.ts';
 import type { Facts } from './facts.ts';
-import { note, noteAbout, type Objection, type Rule } from './rule.ts';
+import { note, noteAbout, type Rule } from './rule.ts';
 
 const maxSyncsShown = 3;
 
@@ -23,7 +24,7 @@ export const copiesRule: Rule = {
   },
 };
 
-function describeFullSyncs(syncs: readonly FullSync[]): Objection[] {
+function describeFullSyncs(syncs: readonly FullSync[]): PreflightResult[] {
   if (syncs.length === 0) return [];
   const parts = [...groupBy(syncs, originOf)].map(
     ([origin, own]) => `${own.map(({ replica }) => replica).join(', ')} ${origin}`,
@@ -46,7 +47,7 @@ function originOf({ cause, master }: FullSync): string {
 }
 
 /** A large or busy source splits a move into several migrations. Bundled nodes do not fork. */
-function describeForks({ plan, topology, flows, dialect }: Facts): Objection[] {
+function describeForks({ plan, topology, flows, dialect }: Facts): PreflightResult[] {
   const forking = new Map(
     flows.flatMap(({ way, source }) =>
       way === 'atomic' && source !== undefined && !isBundledNode(source.info)

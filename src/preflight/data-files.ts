@@ -9,8 +9,7 @@ import {
   unlessSeparate,
 } from '../cluster/checks/data-files.ts';
 import { nameOfNode, nodeById, type Topology } from '../cluster/model/topology.ts';
-import { partsOfRemedies } from '../cluster/remedies/remedy.ts';
-import { type HintPart, orWithFlag } from '../core/hint.ts';
+import { describeRemedy, orWithFlag, type Remedy } from '../core/advice.ts';
 import type { NodeRef, Plan, Replicate } from '../plan/plan.ts';
 import { replicasBeforeMoves } from '../plan/shards.ts';
 import type { TakeOver } from '../plan/steps/failover.ts';
@@ -57,8 +56,10 @@ function copiesLeft({ steps }: Plan, topology: Topology): Copy[] {
 }
 
 /** Marks the advice of --separate-volumes as a risk to keys, because the nodes may really share the file. */
-function asRisky(parts: readonly HintPart[]): HintPart[] {
-  return parts.map((part) => ({ ...part, givesUpData: true }));
+function asRisky(remedy: Remedy): Remedy {
+  // With an action, its sentence would claim that the keys are always discarded.
+  const { action: _, ...rest } = remedy;
+  return { ...rest, text: describeRemedy(remedy), discards: 'the keys of the file' };
 }
 
 export const dataFilesRule: Rule = {
@@ -66,7 +67,7 @@ export const dataFilesRule: Rule = {
   reason: 'data-at-risk',
   judge(facts) {
     const { plan, topology, options, dataFiles = [] } = facts;
-    const remedy = asRisky(partsOfRemedies([separateFiles]));
+    const remedy = asRisky(separateFiles);
     const ids = idsOf(nodesConcerned(plan, topology));
     return [
       ...sharedFiles(dataFiles)
@@ -77,7 +78,7 @@ export const dataFilesRule: Rule = {
         .map((message) =>
           refused(
             message,
-            asRisky([orWithFlag(`Give each node its own dir. ${unlessSeparate}.`, '--separate-volumes')]),
+            asRisky(orWithFlag(`Give each node its own dir. ${unlessSeparate}.`, '--separate-volumes')),
           ),
         ),
       ...[...rewrittenByCopies(facts), ...emptiedByCopies(facts), ...mixedUpCopies(facts)]

@@ -5,10 +5,11 @@ import { fsyncPolicyOf, keepsCopyOnDisk } from '../cluster/settings/persistence.
 import type { Copying } from '../move/migrate/copy-budget.ts';
 import { operationTraits } from '../plan/operation-traits.ts';
 import { skipsSave } from '../plan/plan.ts';
+import type { PreflightResult } from '../plan/reports.ts';
 import { hasAppendOnlyFile } from '../protocol/text/info.ts';
 import type { Facts, Flow, Server } from './facts.ts';
 import { getsReplica, movesToCopy, protectedMoves } from './protection.ts';
-import { note, noteAbout, type Objection, type Rule, refused } from './rule.ts';
+import { note, noteAbout, type Rule, refused } from './rule.ts';
 
 export const durabilityRule: Rule = {
   name: 'durability',
@@ -24,7 +25,7 @@ export const durabilityRule: Rule = {
       keys > 0 && !hasAppendOnlyFile(target.info) ? target : [],
     );
     const durable = facts.plan.options.durable === true ? moves : [];
-    const about = (some: readonly Server[], text: (names: string) => string): Objection[] =>
+    const about = (some: readonly Server[], text: (names: string) => string): PreflightResult[] =>
       some.length === 0 ? [] : [noteAbout(namesOf(some), text)];
     return [
       ...describeEngine(moves, facts),
@@ -42,7 +43,7 @@ export const durabilityRule: Rule = {
 };
 
 /** Says how the keys move, and what protects them from a failure of their target. */
-function describeEngine(moves: readonly Flow[], facts: Facts): Objection[] {
+function describeEngine(moves: readonly Flow[], facts: Facts): PreflightResult[] {
   const { plan, copying } = facts;
   const ways = new Set(moves.flatMap(({ way, keys }) => (keys > 0 ? way : [])));
   if (ways.size === 0) return [];
@@ -58,7 +59,7 @@ function describeEngine(moves: readonly Flow[], facts: Facts): Objection[] {
   return [{ ...note(`The keys move ${how}.`), brief: `Moves keys ${how}.` }];
 }
 
-function describeCopies(moves: readonly Flow[], { diskBytes }: Copying, { plan }: Facts): Objection {
+function describeCopies(moves: readonly Flow[], { diskBytes }: Copying, { plan }: Facts): PreflightResult {
   if (diskBytes === undefined)
     return note(
       'The keys move with MIGRATE. Without a writable state folder, trib keeps copies of the latest in memory, and these end with trib.',
@@ -93,7 +94,7 @@ export function hasReplica(master: Server, facts: Facts): boolean {
   );
 }
 
-function whyNotDurable({ step, target }: Flow, facts: Facts): Objection[] {
+function whyNotDurable({ step, target }: Flow, facts: Facts): PreflightResult[] {
   // The one failure has happened, and the copies must be put back.
   const hasFailed =
     operationTraits[facts.plan.operation].followsLosses ||

@@ -8,6 +8,7 @@ import type { ClusterNode, NodeView, Topology } from '../cluster/model/topology.
 import type { Users } from '../cluster/settings/acl-users.ts';
 import type { Setup } from '../cluster/settings/setup.ts';
 import type { OperationOptions } from '../context/options.ts';
+import type { Remedy } from '../core/advice.ts';
 import type { Copying } from '../move/migrate/copy-budget.ts';
 import type { NodeRef, Plan, Step } from '../plan/plan.ts';
 import type { Prediction } from '../plan/predict-roles.ts';
@@ -101,7 +102,9 @@ export interface Leftovers {
 }
 
 /** A connection between servers that cannot be made. */
-export interface BrokenPath extends PathFault {
+export interface BrokenPath extends Omit<PathFault, 'remedy'> {
+  /** A string is a sentence without its full stop. */
+  readonly remedy: string | Remedy;
   /** "A cannot replicate B" */
   readonly effect: string;
   /** False if the plan can finish without it. */

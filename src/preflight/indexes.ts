@@ -9,13 +9,13 @@ import {
   remediesOfGap,
 } from '../cluster/checks/search-indexes.ts';
 import { nodeById } from '../cluster/model/topology.ts';
-import { describeRemedies } from '../cluster/remedies/remedy.ts';
-import { orWithFlag, withFlag } from '../core/hint.ts';
+import { hintText, orWithFlag, say, withFlag } from '../core/advice.ts';
+import type { PreflightResult } from '../plan/reports.ts';
 import { stepsOf } from '../plan/steps/kinds.ts';
 import { moduleNamed } from '../protocol/modules/known.ts';
 import type { LoadedModule } from '../protocol/modules/loaded.ts';
 import type { Facts } from './facts.ts';
-import { type Objection, type Rule, refusedUnless, unknown, warning } from './rule.ts';
+import { type Rule, refusedUnless, unknown, warning } from './rule.ts';
 
 export const indexesRule: Rule = {
   name: 'indexes',
@@ -56,13 +56,13 @@ const repeatedRanges = warning(
   'Give each master one range, with reshard --range.',
 );
 
-function objectionTo(gap: IndexGap, { topology }: Facts): Objection {
+function objectionTo(gap: IndexGap, { topology }: Facts): PreflightResult {
   const haveSlots = gap.masters.every(({ id }) => (nodeById(topology, id)?.slotCount ?? 0) > 0);
   const when = haveSlots ? '' : 'RediSearch creates an index on a master only once that has a slot. ';
-  return warning(describeGap(gap), when + describeRemedies(remediesOfGap(gap)));
+  return warning(describeGap(gap), say`${when}${hintText(remediesOfGap(gap), ' ')}`);
 }
 
-function lossOf(indexes: readonly string[], { options }: Facts): Objection {
+function lossOf(indexes: readonly string[], { options }: Facts): PreflightResult {
   const message = `After this plan, no master is known to have the ${namesOfIndexes(indexes)}.`;
   const remedy = orWithFlag(
     'Create each index on the other masters first. To give it up, add --allow-data-loss.',

@@ -181,7 +181,7 @@ export class Inspector {
     } catch (error) {
       if (!(error instanceof TribError) || error.code !== 'timeout' || error.hint !== undefined) throw error;
       const hint = 'Run the command again for a new plan.';
-      throw new TribError(error.code, error.message, { unchanged: true, hint, cause: error });
+      throw new TribError(error.code, error.text, { unchanged: true, hint, cause: error });
     } finally {
       sources.close();
     }

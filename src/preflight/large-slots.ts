@@ -6,7 +6,7 @@
 import type { NodeClient } from '../client/node-client.ts';
 import { averageKeyBytes, memoryOf } from '../cluster/settings/memory.ts';
 import { type Context, stillWaiting } from '../context/context.ts';
-import { advice } from '../core/advice.ts';
+import { advice, say } from '../core/advice.ts';
 import { byteCount } from '../core/byte-count.ts';
 import { counted } from '../core/counted.ts';
 import { roughly } from '../core/duration.ts';
@@ -152,7 +152,7 @@ export const largeSlotsRule: Rule = {
       const timeoutMs = Math.ceil((4 * blockMs) / 1000) * 1000;
       return warning(
         `${size}. Its atomic migration will ${block}, which can cause a failover. ${obstacle}`,
-        `To prevent the failover, raise the node timeout for this move: ${advice`trib set-timeout ${source} ${timeoutMs}`}`,
+        say`To prevent the failover, raise the node timeout for this move: ${advice`trib set-timeout ${source} ${timeoutMs}`}`,
       );
     }),
 };

@@ -7,13 +7,14 @@ import { isUp } from '../cluster/model/node-state.ts';
 import { nodeById, replicasOf } from '../cluster/model/topology.ts';
 import type { Context } from '../context/context.ts';
 import { groupBy } from '../core/collections.ts';
+import type { PreflightResult } from '../plan/reports.ts';
 import { stepsOf } from '../plan/steps/kinds.ts';
 import { SlotSet } from '../protocol/slots/slot-set.ts';
 import type { LeftoverKeys } from '../survey/leftover-keys.ts';
 import { askLeftoverKeys, describeLeftovers, remedyForLeftovers } from '../survey/leftover-keys.ts';
 import { atomicOf } from './choose-engine.ts';
 import type { Facts, Leftovers, Route } from './facts.ts';
-import type { Objection, Rule } from './rule.ts';
+import type { Rule } from './rule.ts';
 import { note, refused, unknown } from './rule.ts';
 
 /** A replica gets this long to catch up. It is normally only a few milliseconds behind. */
@@ -68,7 +69,7 @@ export const leftoverKeysRule: Rule = {
   ],
 };
 
-function judgeLeftovers(one: LeftoverKeys, facts: Facts): Objection {
+function judgeLeftovers(one: LeftoverKeys, facts: Facts): PreflightResult {
   const finding = `${describeLeftovers(one)}.`;
   if (facts.dialect === undefined) return note(`${finding} The slots move with MIGRATE.`);
   if (atomicOf(facts)?.mayFallBack === true)

@@ -11,9 +11,10 @@ import {
   type Setup,
   userOf,
 } from '../cluster/settings/setup.ts';
+import { withFlag } from '../core/advice.ts';
 import { listOf } from '../core/counted.ts';
-import { withFlag } from '../core/hint.ts';
 import { nameOfRef } from '../plan/plan.ts';
+import type { PreflightResult } from '../plan/reports.ts';
 import type { UserChanges } from '../plan/steps/copy-users.ts';
 import { type CopyUsers, commandsFor } from '../plan/steps/copy-users.ts';
 import type { SetConfig } from '../plan/steps/set-config.ts';
@@ -21,7 +22,7 @@ import type { Rules } from '../protocol/text/acl-rules.ts';
 import { allows, commandsIn, parentOf, rolesIn, rulesAbout } from '../protocol/text/acl-rules.ts';
 import { brandedVersion } from '../protocol/text/server-replies.ts';
 import type { SetupFacts } from './facts.ts';
-import { type Objection, type Rule, refused, refusedUnless, unknown, warning } from './rule.ts';
+import { type Rule, refused, refusedUnless, unknown, warning } from './rule.ts';
 
 export const loginsRule: Rule = {
   name: 'logins',
@@ -40,7 +41,7 @@ export const loginsRule: Rule = {
  * trib leaves masterauth alone on a node with a masteruser. If it is empty, the node logs in as the default user,
  * and a new password cuts it off.
  */
-function judgePassword({ targets, password }: SetupFacts): Objection[] {
+function judgePassword({ targets, password }: SetupFacts): PreflightResult[] {
   const cutOff = targets.filter(({ login }) => login.user !== '' && login.user !== userOf(login));
   if (password === 'nopass' || cutOff.length === 0) return [];
   const message = `With a masteruser but no masterauth, ${namesOf(cutOff.map(({ node }) => node))} could no longer replicate.`;
@@ -53,10 +54,10 @@ function judgeLogin(
   step: SetConfig,
   { all, targets, password }: SetupFacts,
   topology: Topology,
-): Objection[] {
+): PreflightResult[] {
   const shardOf = ({ node }: Setup): string => nodeById(topology, node.id)?.masterId ?? node.id;
   const isUser = step.name === 'masteruser';
-  return targets.flatMap((target): Objection[] => {
+  return targets.flatMap((target): PreflightResult[] => {
     const login = { ...target.login, ...(isUser ? { user: step.value ?? '' } : { password }) };
     const master = all.find((one) => shardOf(one) === shardOf(target) && !acceptsReplica(one.users, login));
     if (master === undefined) return [];
@@ -77,7 +78,7 @@ function passwordRemedy(user: string): string {
     : `First add the password to the user ${user} on one node, and copy it with trib acl sync.`;
 }
 
-function judgeUsers(step: CopyUsers, all: readonly Setup[], ownUser: string): Objection[] {
+function judgeUsers(step: CopyUsers, all: readonly Setup[], ownUser: string): PreflightResult[] {
   const source = all.find(({ node }) => node.id === step.source.id);
   const from = nameOfRef(step.source);
   const logins = [...new Map(all.map(({ login }) => [JSON.stringify(login), login])).values()];
@@ -130,7 +131,7 @@ function judgeUsers(step: CopyUsers, all: readonly Setup[], ownUser: string): Ob
 }
 
 /** The categories of a server list all its commands. */
-export function unsupportedRoles(roles: readonly string[], source: Setup, target: Setup): Objection[] {
+export function unsupportedRoles(roles: readonly string[], source: Setup, target: Setup): PreflightResult[] {
   if (roles.length === 0 || target.roles.size > 0 || !isOtherRelease(source, target)) return [];
   const [name, what] = [nameOfRef(target.node), listOf('ACL role', roles)];
   if (target.categories.size === 0 || commandsIn(target.categories).includes('acl|setrole')) return [];
@@ -143,7 +144,7 @@ export function unsupportedRoles(roles: readonly string[], source: Setup, target
 }
 
 /** Roles change before users, so for a moment trib's user has its former rules with the new roles. */
-function narrowedRole(user: string, changes: UserChanges, source: Setup, target: Setup): Objection[] {
+function narrowedRole(user: string, changes: UserChanges, source: Setup, target: Setup): PreflightResult[] {
   const between = { ...target, roles: new Map([...target.roles, ...source.roles]) };
   return commandsFor(changes)
     .filter((command) => mayRun(target, user, command) && !mayRun(between, user, command))
@@ -156,7 +157,7 @@ function narrowedRole(user: string, changes: UserChanges, source: Setup, target:
 }
 
 /** A node that has lost its users lets anyone replicate. That must not prevent its repair while no replica relies on it. */
-function cutOff(login: Login, target: Setup, all: readonly Setup[], remedy: string): Objection {
+function cutOff(login: Login, target: Setup, all: readonly Setup[], remedy: string): PreflightResult {
   const message = `Replicas could no longer replicate from ${nameOfRef(target.node)} as the user ${userOf(login)}.`;
   const isBare = (one: Setup): boolean => one.users.size === 1 && isOpen(one, 'default');
   const isRepair =
@@ -171,7 +172,7 @@ function cutOff(login: Login, target: Setup, all: readonly Setup[], remedy: stri
 }
 
 /** A node that has lost its users in a restart has a default user without a password. */
-function openLogin(user: string, source: Setup, target: Setup): Objection[] {
+function openLogin(user: string, source: Setup, target: Setup): PreflightResult[] {
   if (!isOpen(source, user) || isOpen(target, user)) return [];
   const message = `Anyone could log in as the user ${user}, which has no password on ${nameOfRef(source.node)}.`;
   const remedy =
@@ -190,7 +191,7 @@ function dropsPassword(user: string, source: Setup, target: Setup): boolean {
 }
 
 /** Servers before 7.2 reword rules by their own categories, and the same words allow other commands on another release. */
-export function changedRights(user: string, source: Setup, target: Setup): Objection[] {
+export function changedRights(user: string, source: Setup, target: Setup): PreflightResult[] {
   const rules = copiedRules(user, source, target);
   if (
     !isOtherRelease(source, target) ||

@@ -8,10 +8,9 @@ import type { ClientPool } from '../client/pool.ts';
 import { type ClusterNode, nameOfNode, nodeById } from '../cluster/model/topology.ts';
 import { seedsOf } from '../cluster/remedies/remedy.ts';
 import { answeringMasters } from '../cluster/slots/slot-facts.ts';
-import { advice } from '../core/advice.ts';
+import { advice, orWithFlag, say } from '../core/advice.ts';
 import { sumOf } from '../core/collections.ts';
 import { counted } from '../core/counted.ts';
-import { orWithFlag } from '../core/hint.ts';
 import { emptiedShards, indexBeforeMoves } from '../plan/hold-followers.ts';
 import { operationTraits } from '../plan/operation-traits.ts';
 import type { Plan } from '../plan/plan.ts';
@@ -74,7 +73,7 @@ export const misplacedKeysRule: Rule = {
           `It is unknown whether ${name} has keys of slots that it does not own. As a replica, it would delete them.`,
         );
       const found = `${name} has ${counted(keys, 'key')} of slots that it does not own`;
-      const remedy = `To move them to the owners of their slots: ${advice`trib fix ${seedsOf(facts.topology)} --search-multiple-owners`}.`;
+      const remedy = say`To move them to the owners of their slots: ${advice`trib fix ${seedsOf(facts.topology)} --search-multiple-owners`}.`;
       if (
         stepsOf(facts.plan.steps, 'reset').some(({ node }) => node.id === master.id) &&
         !followsLastSlot(master, facts)
@@ -89,7 +88,7 @@ export const misplacedKeysRule: Rule = {
         // The remedy must not be refused itself.
         facts.options.allowDataLoss === true || operationTraits[facts.plan.operation].isUrgent,
         `${found}. It deletes them if it becomes a replica after its last slot, which trib cannot prevent.`,
-        orWithFlag(`${remedy} To discard them, add --allow-data-loss.`, '--allow-data-loss'),
+        orWithFlag(say`${remedy} To discard them, add --allow-data-loss.`, '--allow-data-loss'),
       );
     }),
 };

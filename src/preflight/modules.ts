@@ -1,8 +1,10 @@
 /** Checks that replicas have the modules that their masters' snapshots need, and names unknown modules. Pure. */
+
 import { type ModuleHost, namesOfHosts, namesOfIndexes } from '../cluster/checks/search-indexes.ts';
 import { nodeById } from '../cluster/model/topology.ts';
 import { listOf } from '../core/counted.ts';
 import { operationTraits } from '../plan/operation-traits.ts';
+import type { PreflightResult } from '../plan/reports.ts';
 import { stepsOf } from '../plan/steps/kinds.ts';
 import { limitsOfUnknown, moduleNamed } from '../protocol/modules/known.ts';
 import {
@@ -14,7 +16,7 @@ import {
   namesOfModules,
 } from '../protocol/modules/loaded.ts';
 import { type Facts, type Follower, isWritten } from './facts.ts';
-import { forEach, type Objection, type Rule, warning } from './rule.ts';
+import { forEach, type Rule, refused, warning } from './rule.ts';
 
 export const unknownModulesRule: Rule = {
   name: 'unknown-modules',
@@ -46,16 +48,16 @@ export function continues(masterId: string, replicaId: string, { plan, topology 
   );
 }
 
-function judgePresent({ master, replica }: Follower): Objection[] {
+function judgePresent({ master, replica }: Follower): PreflightResult[] {
   const names = namesOfModules(lackingModules(addedModules(master.modules), replica.modules));
   if (names.length === 0) return [];
   const message = `The replica ${namesOfHosts([replica])} lacks the ${listOf('module', names)} of its master ${namesOfHosts([master])}. It cannot copy the keys or indexes of a module that it lacks, and may exit when it gets them.`;
   return [warning(message, 'Load the same modules on both.')];
 }
 
-function judgeNew({ master, replica }: Follower, { plan }: Facts): Objection[] {
+function judgeNew({ master, replica }: Follower, { plan }: Facts): PreflightResult[] {
   const [from, to] = [namesOfHosts([master]), namesOfHosts([replica])];
-  return master.modules.flatMap((module): Objection[] => {
+  return master.modules.flatMap((module): PreflightResult[] => {
     const [held, other] = [heldInSnapshots(module, master), counterpartOf(module, replica.modules)];
     if (held === undefined || (other !== undefined && releaseOf(other) >= releaseOf(module))) return [];
     const lacks =
@@ -66,7 +68,7 @@ function judgeNew({ master, replica }: Follower, { plan }: Facts): Objection[] {
     // An unknown module may be harmless, so it must not prevent a repair.
     const isTolerated = !isKnown(module) && (other !== undefined || operationTraits[plan.operation].isUrgent);
     const remedy = `Load the module of ${from} on ${to}. To change modules, copy the keys to a new cluster with trib sync.`;
-    return [{ outcome: isTolerated ? 'warning' : 'refused', message, remedy }];
+    return [(isTolerated ? warning : refused)(message, remedy)];
   });
 }
 

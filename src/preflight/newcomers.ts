@@ -3,17 +3,17 @@
 import { refusesLogins, type Users } from '../cluster/settings/acl-users.ts';
 import { differingNames, isOpen, settingOf, uncopiedLines } from '../cluster/settings/setup.ts';
 import { diffSettings } from '../cluster/settings/setup-diff.ts';
+import { asAlternative, type Remedy, withFlag } from '../core/advice.ts';
 import { listOf } from '../core/counted.ts';
-import type { HintPart } from '../core/hint.ts';
-import { asAlternative, withFlag } from '../core/hint.ts';
 import { nameOfRef, type Plan } from '../plan/plan.ts';
+import type { PreflightResult } from '../plan/reports.ts';
 import type { CopySetup } from '../plan/steps/copy-setup.ts';
 import { stepsOf } from '../plan/steps/kinds.ts';
 import { shownValue } from '../plan/steps/set-config.ts';
 import { isSecretSetting } from '../protocol/text/directives.ts';
 import type { Facts, NewcomerFacts } from './facts.ts';
 import { changedRights, unsupportedRoles } from './logins.ts';
-import { forEach, note, type Objection, type Rule, refused, unknown, warning, withReason } from './rule.ts';
+import { forEach, note, type Rule, refused, unknown, warning, withReason } from './rule.ts';
 
 /** The settings for persistence, memory, replication and failovers, and those that applications rely on. */
 const copiedSettings = [
@@ -27,7 +27,7 @@ const copiedSettings = [
 
 const copiedParts = ['roles', 'users', 'settings'] as const;
 
-const remedyFor = ({ isMember }: NewcomerFacts): HintPart =>
+const remedyFor = ({ isMember }: NewcomerFacts): Remedy =>
   withFlag(`To copy them${isMember ? '' : ' before it joins'}, add --copy-setup.`, '--copy-setup');
 
 /** The users of `model` that are missing in `own`, have no password there, or would refuse all clients. */
@@ -106,7 +106,7 @@ export const setupRule: Rule = {
 };
 
 /** Anybody who reaches such a node can read the keys that it gets, or make it a replica to get them. */
-function openDoor(newcomer: NewcomerFacts): Objection[] | undefined {
+function openDoor(newcomer: NewcomerFacts): PreflightResult[] | undefined {
   const { model, setup } = newcomer;
   const open = differencesOf(newcomer).users.filter((name) => isOpen(setup, name) && !isOpen(model, name));
   if (open.length === 0) return undefined;
@@ -114,7 +114,7 @@ function openDoor(newcomer: NewcomerFacts): Objection[] | undefined {
   return [withReason(refused(message, [remedyFor(newcomer)]), 'data-at-risk')];
 }
 
-function lackingUsers(newcomer: NewcomerFacts, facts: Facts): Objection[] {
+function lackingUsers(newcomer: NewcomerFacts, facts: Facts): PreflightResult[] {
   const { plan, flows, options, usersInUse = [] } = facts;
   const { source, target, users } = differencesOf(newcomer);
   const lacking = users.filter(
@@ -144,7 +144,7 @@ function lackingUsers(newcomer: NewcomerFacts, facts: Facts): Objection[] {
   ];
 }
 
-function otherRoles(newcomer: NewcomerFacts): Objection[] {
+function otherRoles(newcomer: NewcomerFacts): PreflightResult[] {
   const { source, target, roles } = differencesOf(newcomer);
   if (roles === undefined) return [];
   return [
@@ -155,7 +155,7 @@ function otherRoles(newcomer: NewcomerFacts): Objection[] {
   ];
 }
 
-function otherSettings(newcomer: NewcomerFacts): Objection[] {
+function otherSettings(newcomer: NewcomerFacts): PreflightResult[] {
   const { model, setup } = newcomer;
   const texts = differencesOf(newcomer).settings.map((name) =>
     isSecretSetting(name)
@@ -167,7 +167,7 @@ function otherSettings(newcomer: NewcomerFacts): Objection[] {
 }
 
 /** What has changed since the step was planned, or could not be read then. */
-function unplanned(newcomer: NewcomerFacts, step: CopySetup): Objection[] {
+function unplanned(newcomer: NewcomerFacts, step: CopySetup): PreflightResult[] {
   const now = differencesOf(newcomer);
   const names = copiedParts.flatMap((part) =>
     (now[part] ?? []).filter((name) => !step[part]?.includes(name)),
@@ -176,13 +176,13 @@ function unplanned(newcomer: NewcomerFacts, step: CopySetup): Objection[] {
   return names.length === 0 ? [] : [refused(message, 'Make a new plan.')];
 }
 
-function uncopied({ model, setup }: NewcomerFacts, { settings }: CopySetup): Objection[] {
+function uncopied({ model, setup }: NewcomerFacts, { settings }: CopySetup): PreflightResult[] {
   const names = diffSettings([model, setup]).flatMap(({ name }) => (settings.includes(name) ? [] : name));
   const message = `${nameOfRef(setup.node)} also differs from ${nameOfRef(model.node)} in the ${listOf('setting', names)}, which trib does not copy.`;
   return names.length === 0 ? [] : [note(message)];
 }
 
-function unread({ model, setup }: NewcomerFacts, { options }: Facts): Objection[] {
+function unread({ model, setup }: NewcomerFacts, { options }: Facts): PreflightResult[] {
   return (options.copySetup === true ? [model, setup] : []).flatMap(({ node, denied }) =>
     denied
       .filter((part) => part !== 'categories')

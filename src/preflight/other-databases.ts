@@ -6,12 +6,12 @@
 
 import { groupBy } from '../core/collections.ts';
 import { listOf } from '../core/counted.ts';
+import type { PreflightResult } from '../plan/reports.ts';
 import { stepsOf } from '../plan/steps/kinds.ts';
 import { nameSlots, SlotSet } from '../protocol/slots/slot-set.ts';
 import { infoDatabases } from '../protocol/text/info.ts';
 import type { Facts, Flow, Server, WithSource } from './facts.ts';
 import { hasSource } from './facts.ts';
-import type { Objection } from './rule.ts';
 import { note } from './rule.ts';
 
 type Scope = Pick<Facts, 'dialect' | 'flows'>;
@@ -26,7 +26,7 @@ export function movesBesideOtherDatabases({ dialect, flows }: Scope): WithSource
 /**
  * Names the slots that the default engine moves with MIGRATE for that reason. Undefined if there are none.
  */
-export function otherDatabaseNotes(scope: Scope): Objection[] | undefined {
+export function otherDatabaseNotes(scope: Scope): PreflightResult[] | undefined {
   const bySource = groupBy(movesBesideOtherDatabases(scope), ({ source }) => source);
   if (bySource.size === 0) return undefined;
   return Array.from(bySource, ([source, moves]) => {

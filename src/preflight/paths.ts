@@ -6,6 +6,9 @@ export const pathsRule: Rule = {
   reason: 'incompatible',
   judge: ({ brokenPaths }) =>
     brokenPaths?.map(({ effect, cause, remedy, isNeeded }) =>
-      (isNeeded ? refused : warning)(`${effect}: ${cause}.`, `${remedy}.`),
+      (isNeeded ? refused : warning)(
+        `${effect}: ${cause}.`,
+        typeof remedy === 'string' ? `${remedy}.` : remedy,
+      ),
     ),
 };

@@ -1,12 +1,13 @@
 /** Keeps keys from moving out of the files of a cluster to a new master that has no persistence. Pure. */
 
 import { nodeById } from '../cluster/model/topology.ts';
-import { asAlternative, withFlag } from '../core/hint.ts';
+import { asAlternative, withFlag } from '../core/advice.ts';
+import type { PreflightResult } from '../plan/reports.ts';
 import { hasAppendOnlyFile } from '../protocol/text/info.ts';
 import type { Facts, Flow } from './facts.ts';
 import { setupFor } from './newcomers.ts';
 import { isCache } from './protection.ts';
-import { type Objection, type Rule, refusedUnless } from './rule.ts';
+import { type Rule, refusedUnless } from './rule.ts';
 
 export const persistenceRule: Rule = {
   name: 'persistence',
@@ -34,7 +35,7 @@ function leavesFiles(flow: Flow, facts: Facts): boolean {
   return saves && isNew && !hasAppendOnlyFile(target.info) && target.settings?.get('save') === '';
 }
 
-function objectionTo(flow: Flow, facts: Facts): Objection {
+function objectionTo(flow: Flow, facts: Facts): PreflightResult {
   const { source, target } = flow;
   const remedy = isJoining(flow, facts)
     ? withFlag('To copy the settings of the cluster, add --copy-setup.', '--copy-setup')

@@ -1,7 +1,7 @@
 /** Says that a move can change the roles in the shard of a target, and holds a repair to --no-promote. Pure. */
 
 import { seedsOf } from '../cluster/remedies/remedy.ts';
-import { advice } from '../core/advice.ts';
+import { advice, say } from '../core/advice.ts';
 import { operationTraits } from '../plan/operation-traits.ts';
 import { describeStep, stepsOf } from '../plan/steps/kinds.ts';
 import { hasReplica } from './durability.ts';
@@ -16,7 +16,7 @@ export const promotionRule: Rule = {
         (step) =>
           refused(
             `The repair has to ${describeStep(step)}, which --no-promote forbids.`,
-            `To allow it: ${advice`trib fix ${seedsOf(plan)}`}`,
+            say`To allow it: ${advice`trib fix ${seedsOf(plan)}`}`,
           ),
       );
     const receivers = flows.flatMap(({ step, source, target }) => {

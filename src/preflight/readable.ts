@@ -4,6 +4,7 @@ import { groupBy, sumOf } from '../core/collections.ts';
 import { counted, listOf } from '../core/counted.ts';
 import { escapeKey } from '../core/escape.ts';
 import { nameOfRef } from '../plan/plan.ts';
+import type { PreflightResult } from '../plan/reports.ts';
 import type { Step } from '../plan/steps/kinds.ts';
 import { addedModules, lackingModules, namesOfModules } from '../protocol/modules/loaded.ts';
 import { brandedVersion } from '../protocol/text/server-replies.ts';
@@ -19,7 +20,7 @@ import {
   type WithSource,
 } from './facts.ts';
 import { continues } from './modules.ts';
-import { forEach, type Objection, type Rule, refused, unchecked, unknown, warning } from './rule.ts';
+import { forEach, type Rule, refused, unchecked, unknown, warning } from './rule.ts';
 
 type Pair = WithSource<Flow>;
 
@@ -45,7 +46,7 @@ export const readableRule: Rule = {
 };
 
 /** A sync names each key that its target cannot read, so a scan before every run would only delay it. */
-function judgeSync(pairs: readonly Pair[]): Objection[] | undefined {
+function judgeSync(pairs: readonly Pair[]): PreflightResult[] | undefined {
   const found = pairs.flatMap(({ source, mismatches = [] }) =>
     mismatches.flatMap((mismatch) => (mismatch.kind === 'unholdable' ? { ...mismatch, source } : [])),
   );
@@ -67,7 +68,7 @@ function judgeSync(pairs: readonly Pair[]): Objection[] | undefined {
   return [warning(message, 'Load the modules that your keys need on each node of the target.'), ...ofValues];
 }
 
-function unholdableValues(type: string, keys: number, step: Step | undefined): Objection {
+function unholdableValues(type: string, keys: number, step: Step | undefined): PreflightResult {
   const hasPatterns = step?.kind === 'sync-keys' && new Scope(step).hasPatterns;
   const values =
     type === 'hash'
@@ -83,7 +84,7 @@ function objectionTo(
   mismatch: Exclude<Mismatch, { kind: 'unholdable' }>,
   flow: Pair,
   facts: Facts,
-): Objection {
+): PreflightResult {
   const { source, target, keys } = flow;
   const [from, to] = [source, target].map(titleOf);
   switch (mismatch.kind) {
@@ -111,11 +112,10 @@ function objectionTo(
         `It is unknown whether ${to} can read the ${listOf('type', mismatch.types)} of ${from}: their modules differ, and a test needs DUMP, RESTORE and a target of version 7 or newer that has a slot.`,
       );
     case 'databases':
-      return {
-        outcome: keys > 0 ? 'refused' : 'warning',
-        message: `${source.name} has keys in ${listOf('database', mismatch.databases)}, which ${target.name} does not have.`,
-        remedy: `Restart ${target.name} as Valkey 9 or newer with cluster-databases ${Math.max(...mismatch.databases) + 1} or more.`,
-      };
+      return (keys > 0 ? refused : warning)(
+        `${source.name} has keys in ${listOf('database', mismatch.databases)}, which ${target.name} does not have.`,
+        `Restart ${target.name} as Valkey 9 or newer with cluster-databases ${Math.max(...mismatch.databases) + 1} or more.`,
+      );
     case 'modules':
       return warning(
         `${target.name} lacks the ${listOf('module', mismatch.modules)} of ${source.name}. It can read the types of the keys that it receives.`,
@@ -134,14 +134,14 @@ function objectionTo(
   }
 }
 
-function unreadableKeys({ step, source, target, keys }: Pair, { plan }: Facts): Objection {
+function unreadableKeys({ step, source, target, keys }: Pair, { plan }: Facts): PreflightResult {
   const message = `${titleOf(target)} cannot read the keys of ${titleOf(source)}.`;
   if (step.kind === 'move-slots' && keys === 0 && plan.options.engine !== 'atomic')
     return warning(`${message} The slots are empty; a write to them may stop the move.`);
   return refused(message, remedyForFormat(target.name, source.info, target.info));
 }
 
-function unreadableSnapshot({ source, target }: Pair, facts: Facts): Objection {
+function unreadableSnapshot({ source, target }: Pair, facts: Facts): PreflightResult {
   const [master, replica] = [source, target].map(titleOf);
   if (continues(source.id, target.id, facts))
     return warning(

@@ -1,14 +1,15 @@
 /** Checks that each key fits into one command to its target. Pure. */
 
+import { asAlternative, say, withFlag } from '../core/advice.ts';
 import { byteCount } from '../core/byte-count.ts';
 import { escapeKey } from '../core/escape.ts';
-import { asAlternative, withFlag } from '../core/hint.ts';
 import { needsMigrate } from '../plan/plan.ts';
+import type { PreflightResult } from '../plan/reports.ts';
 import { hasTrait } from '../protocol/text/releases.ts';
 import { requestLimits } from '../protocol/text/request-limit.ts';
 import { versionOf } from '../protocol/text/server-replies.ts';
 import { type Flow, isWritten } from './facts.ts';
-import { forEach, type Objection, type Rule, refused, unchecked } from './rule.ts';
+import { forEach, type Rule, refused, unchecked, warning } from './rule.ts';
 
 const maxKeysNamed = 10;
 
@@ -39,20 +40,20 @@ function offersAtomic({ step, source, target }: Flow): boolean {
   );
 }
 
-function orAtomic(objection: Objection): Objection {
-  const { outcome, message, remedy = '' } = objection;
+function orAtomic(objection: PreflightResult): PreflightResult {
+  const { outcome, message, remedies = [] } = objection;
   if (outcome !== 'refused') return objection;
   const way = 'If the key is a collection, --engine atomic sends it in parts, but keeps no copies.';
-  return refused(message, [remedy, asAlternative(withFlag(way, '--engine atomic'))]);
+  return refused(message, [...remedies, asAlternative(withFlag(way, '--engine atomic'))]);
 }
 
-function ofFallback(objection: Objection): Objection {
-  const message = `${objection.message} If the servers refuse the atomic migration, the move stops.`;
+function ofFallback(objection: PreflightResult): PreflightResult {
+  const message = say`${objection.message} If the servers refuse the atomic migration, the move stops.`;
   return { ...objection, outcome: 'warning', message };
 }
 
-function unknownLimits({ way, source, target }: Flow): Objection[] {
-  const objections: Objection[] = [];
+function unknownLimits({ way, source, target }: Flow): PreflightResult[] {
+  const objections: PreflightResult[] = [];
   const command = 'CONFIG GET';
   if (target.settings === undefined) {
     const message = `proto-max-bulk-len and client-query-buffer-limit of ${target.name} are unknown, because it refuses ${command}.`;
@@ -70,16 +71,17 @@ function unknownLimits({ way, source, target }: Flow): Objection[] {
   return objections;
 }
 
-export function oversized({ target, largeKeys }: Flow): Objection[] {
+export function oversized({ target, largeKeys }: Flow): PreflightResult[] {
   return largeKeys
     .toSorted((a, b) => b.bytes - a.bytes)
     .flatMap(({ key, bytes, isPayload }) =>
       requestLimits(target.settings)
         .filter((limit) => bytes > limit.bytes)
-        .map(({ setting, bytes: limit }) => ({
-          outcome: isPayload ? 'refused' : 'warning',
-          message: `The key "${escapeKey(key)}" (${byteCount(bytes)}) ${isPayload ? 'exceeds' : 'may exceed'} ${setting} of ${target.name} (${byteCount(limit)}).`,
-          remedy: `Raise ${setting} on ${target.name} and its replicas.`,
-        })),
+        .map(({ setting, bytes: limit }) =>
+          (isPayload ? refused : warning)(
+            `The key "${escapeKey(key)}" (${byteCount(bytes)}) ${isPayload ? 'exceeds' : 'may exceed'} ${setting} of ${target.name} (${byteCount(limit)}).`,
+            `Raise ${setting} on ${target.name} and its replicas.`,
+          ),
+        ),
     );
 }

@@ -4,6 +4,7 @@ import { replicasOf, type Topology } from '../cluster/model/topology.ts';
 import { groupBy } from '../core/collections.ts';
 import { traitsOf } from '../move/protocol.ts';
 import type { Plan } from '../plan/plan.ts';
+import type { PreflightResult } from '../plan/reports.ts';
 import { kindOf } from '../plan/steps/kinds.ts';
 import type { Right } from '../plan/steps/step-kind.ts';
 import { crashesAtExpiry } from '../protocol/text/server-bugs.ts';
@@ -13,7 +14,7 @@ import { propagatedDeletions } from './deletions.ts';
 import { needsRewrite, savesSnapshots } from './durability.ts';
 import type { Denial, Flow, Purpose } from './facts.ts';
 import { movesToCopy } from './protection.ts';
-import { note, noteAbout, type Objection, type Rule, refused, unknown, warning } from './rule.ts';
+import { note, noteAbout, type Rule, refused, unknown, warning } from './rule.ts';
 
 export interface Need extends Right {
   /** Keys for which it must allow them. */
@@ -150,7 +151,7 @@ const effects: Readonly<Record<Purpose, string>> = {
 };
 
 /** One note for all nodes. */
-function without(purpose: Purpose, denials: readonly Denial[]): Objection[] {
+function without(purpose: Purpose, denials: readonly Denial[]): PreflightResult[] {
   const own = denials.filter(
     ({ onlyFor, why }) => onlyFor === purpose && why !== 'no reply' && why !== 'pattern',
   );
@@ -177,7 +178,7 @@ function namesOf(commands: readonly string[]): string {
   return commands.map((command) => command.toUpperCase().replace('|', ' ')).join(', ');
 }
 
-function objectionTo(denials: readonly [Denial, ...Denial[]], { operation }: Plan): Objection {
+function objectionTo(denials: readonly [Denial, ...Denial[]], { operation }: Plan): PreflightResult {
   const [{ node, why }] = denials;
   const commands = denials.map(({ command }) => command);
   const names = namesOf(commands);

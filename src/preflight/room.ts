@@ -4,12 +4,11 @@ import { nodeById } from '../cluster/model/topology.ts';
 import { seedsOf } from '../cluster/remedies/remedy.ts';
 import { evictableBytes } from '../cluster/settings/eviction.ts';
 import { effectOfLimit, hasLowerLimit, isNearLimit, memoryOf } from '../cluster/settings/memory.ts';
-import { advice } from '../core/advice.ts';
+import { advice, asAlternative, say, withFlag } from '../core/advice.ts';
 import { byteCount } from '../core/byte-count.ts';
 import { groupBy } from '../core/collections.ts';
-import { asAlternative, withFlag } from '../core/hint.ts';
 import { unavoidable } from '../core/unavoidable.ts';
-import type { MemoryEstimate } from '../plan/reports.ts';
+import type { MemoryEstimate, PreflightResult } from '../plan/reports.ts';
 import { replicaLinks } from '../protocol/text/info.ts';
 import { hasBug, hasTrait } from '../protocol/text/releases.ts';
 import { brandedVersion, versionOf } from '../protocol/text/server-replies.ts';
@@ -19,7 +18,6 @@ import {
   forEach,
   migrateOr,
   note,
-  type Objection,
   type Rule,
   refused,
   unchecked,
@@ -68,7 +66,7 @@ function growthOf(flows: readonly Flow[]): number {
   return Math.round(flows.reduce((sum, { bytes = 0 }) => sum + bytes, 0));
 }
 
-function judgeRoom({ id, name, info }: Server, flows: readonly Flow[], facts: Facts): Objection[] {
+function judgeRoom({ id, name, info }: Server, flows: readonly Flow[], facts: Facts): PreflightResult[] {
   if (!info.has('maxmemory'))
     return [unknown('limit', `The memory limit of ${name} is unknown: INFO does not report it.`)];
   const memory = memoryOf(info);
@@ -97,7 +95,7 @@ function judgeRoom({ id, name, info }: Server, flows: readonly Flow[], facts: Fa
       ? [asAlternative(withFlag('To proceed anyway, add --allow-eviction.', '--allow-eviction'))]
       : []),
     ...(canRollBack
-      ? [asAlternative(`To undo the half-done moves: ${advice`trib fix ${seedsOf(plan)} --roll-back`}.`)]
+      ? [asAlternative(say`To undo the half-done moves: ${advice`trib fix ${seedsOf(plan)} --roll-back`}.`)]
       : []),
   ];
   const message = `${excess}: it would ${effect}. ${whyStore(id, flows) ?? ''}`.trim();
@@ -135,7 +133,7 @@ export function mayFailImport({ id, info }: Server, flows: readonly Flow[]): boo
   return isNearLimit({ ...memory, usedBytes: memory.usedBytes - evictableBytes(info) + growthOf(moves) });
 }
 
-function judgeEvictions(target: Server, own: readonly Flow[], facts: Facts): Objection[] {
+function judgeEvictions(target: Server, own: readonly Flow[], facts: Facts): PreflightResult[] {
   const { plan, flows, copying } = facts;
   const risk =
     plan.options.engine === 'migrate' || copying !== undefined ? undefined : riskOfAtomic(target, flows);
@@ -166,7 +164,7 @@ function changesNothing({ way, source, target }: Flow, neededBytes: number): boo
   return !evicts || neededBytes <= limitBytes * replicaExcess;
 }
 
-function roughEstimate({ source, target }: Flow): Objection {
+function roughEstimate({ source, target }: Flow): PreflightResult {
   const message = `The sizes of the keys are unknown, because ${source?.name} refuses MEMORY USAGE. They fit on ${target.name} if they are of average size.`;
   return unchecked(message, {
     node: (source ?? target).name,

@@ -1,9 +1,9 @@
 /** Lists the rules that every plan must pass before its first change, and applies them. Pure. */
 
 import type { TribEvent } from '../context/events.ts';
+import { adviceKey, asState, distinctAdvice, joinText } from '../core/advice.ts';
 import { TribError } from '../core/errors.ts';
-import { asState, partsOf } from '../core/hint.ts';
-import type { RuleResult } from '../plan/reports.ts';
+import type { PreflightResult } from '../plan/reports.ts';
 import { functionsRule, usersRule } from './applications.ts';
 import { bestCopyRule } from './best-copy.ts';
 import { blessedKeysRule } from './blessed-keys.ts';
@@ -31,7 +31,7 @@ import { largeKeysRule } from './request-size.ts';
 import { resilienceRule } from './resilience.ts';
 import { rightsRule } from './rights.ts';
 import { estimateMemory, roomRule } from './room.ts';
-import type { Judgement, Rule } from './rule.ts';
+import type { Rule } from './rule.ts';
 import { serverBugsRule } from './server-bugs.ts';
 import { masterauthRule, replicasRule, writesRule } from './serving.ts';
 import { rewriteRule, savedRule, settingRule } from './settings.ts';
@@ -85,47 +85,40 @@ export const rules: readonly Rule[] = [
  */
 export function* preflight(
   facts: Facts,
-  approved?: readonly RuleResult[],
-): Generator<TribEvent, RuleResult[]> {
-  const judgements = judge(facts);
-  const results = judgements.map(({ error: _, brief: __, ...result }) => result);
-  const routine = judgements.flatMap(({ message, brief }) => (brief === undefined ? [] : { message, brief }));
-  const isNew = ({ rule, outcome }: RuleResult): boolean =>
+  approved?: readonly PreflightResult[],
+): Generator<TribEvent, PreflightResult[]> {
+  const results = judge(facts);
+  const isNew = ({ rule, outcome }: PreflightResult): boolean =>
     approved?.some((other) => other.rule === rule && other.outcome === outcome) !== true;
   if (approved === undefined || results.some((result) => result.outcome !== 'passed' && isNew(result)))
-    yield {
-      type: 'preflight',
-      results,
-      memory: estimateMemory(facts),
-      ...(routine.length > 0 && { routine }),
-    };
-  refuseObjections(judgements);
+    yield { type: 'preflight', results, memory: estimateMemory(facts) };
+  refuseObjections(results);
   return results;
 }
 
-export function judge(facts: Facts): Judgement[] {
+export function judge(facts: Facts): PreflightResult[] {
   return rules.flatMap((rule) => resultsOf(rule, facts));
 }
 
 /** Throws a TribError if a rule has refused. `effect`: the state of a run that has changed something. */
-export function refuseObjections(results: readonly Judgement[], effect?: string): void {
+export function refuseObjections(results: readonly PreflightResult[], effect?: string): void {
   const refusals = results.filter(({ outcome }) => outcome === 'refused');
   const [first] = refusals;
   if (first === undefined) return;
   const rule = rules.find(({ name }) => name === first.rule);
-  const remedies = new Map(refusals.map(({ remedy, error }) => [remedy, partsOf(error?.hint ?? remedy)]));
-  throw new TribError(rule?.code ?? 'unsafe', refusals.map(({ message }) => message).join('\n'), {
-    reason: first.error?.reason ?? rule?.reason,
+  const remedies = distinctAdvice(refusals.map((refusal) => refusal.remedies ?? []));
+  throw new TribError(rule?.code ?? 'unsafe', joinText(refusals.map(({ message }) => message)), {
+    reason: first.reason ?? rule?.reason,
     unchanged: effect === undefined,
-    hint: [effect === undefined ? [] : asState(effect), ...remedies.values()].flat(),
+    hint: [effect === undefined ? [] : asState(effect), ...remedies].flat(),
   });
 }
 
-function resultsOf({ name, holds, judge }: Rule, facts: Facts): Judgement[] {
+function resultsOf({ name, holds, judge }: Rule, facts: Facts): PreflightResult[] {
   const objections = judge(facts);
   if (objections?.length === 0 && holds !== undefined)
     return [{ rule: name, outcome: 'passed', message: holds }];
   // Several steps may concern the same node.
-  const distinct = new Map(objections?.map((objection) => [objection.message, objection]));
+  const distinct = new Map(objections?.map((objection) => [adviceKey(objection.message), objection]));
   return [...distinct.values()].map((objection) => ({ rule: name, ...objection }));
 }

@@ -2,16 +2,17 @@
 
 import { mastersOf } from '../cluster/model/topology.ts';
 import { openSlotsOf } from '../cluster/slots/replica-slots.ts';
-import { orWithFlag } from '../core/hint.ts';
+import { orWithFlag } from '../core/advice.ts';
 import { unavoidable } from '../core/unavoidable.ts';
 import { operationTraits } from '../plan/operation-traits.ts';
+import type { PreflightResult } from '../plan/reports.ts';
 import { slotsOfPlan } from '../plan/slots-of-plan.ts';
 import { commandStats } from '../protocol/text/info.ts';
 import type { Bug } from '../protocol/text/releases.ts';
 import { crashesAtExpiry, serverHasBug } from '../protocol/text/server-bugs.ts';
 import { brandedVersion } from '../protocol/text/server-replies.ts';
 import type { Facts, Flow } from './facts.ts';
-import { migrateOr, note, type Objection, type Rule, refusedUnless, warning } from './rule.ts';
+import { migrateOr, note, type Rule, refusedUnless, warning } from './rule.ts';
 
 export const serverBugsRule: Rule = {
   name: 'server-bugs',
@@ -37,7 +38,7 @@ export function mayCrashAtExpiry({ step, way, source, keys }: Flow): boolean {
   );
 }
 
-function judgeConsumers({ way, source, keys }: Flow, { options }: Facts): Objection[] {
+function judgeConsumers({ way, source, keys }: Flow, { options }: Facts): PreflightResult[] {
   if (source?.hasFatalConsumers !== true || way !== 'migrate' || keys === 0) return [];
   const message = `Clients of ${source.name} read streams with XREADGROUP. ${brandedVersion(source.info)} crashes if a stream moves while such a client is blocked on it.`;
   const remedy = orWithFlag(
@@ -47,7 +48,7 @@ function judgeConsumers({ way, source, keys }: Flow, { options }: Facts): Object
   return [refusedUnless(options.allowDataLoss, message, remedy)];
 }
 
-function judgeExpiry(flow: Flow): Objection[] {
+function judgeExpiry(flow: Flow): PreflightResult[] {
   const { source } = flow;
   if (source === undefined || !mayCrashAtExpiry(flow)) return [];
   const message = unavoidable(
@@ -67,7 +68,7 @@ function hasMsetexBug({ step, source }: Flow, bug: Bug): boolean {
   return serverHasBug(source.info, bug) && (commandStats(source.info).get('msetex')?.calls ?? 0) > 0;
 }
 
-function judgeMsetex(flow: Flow, facts: Facts): Objection[] {
+function judgeMsetex(flow: Flow, facts: Facts): PreflightResult[] {
   const { source, way } = flow;
   if (source === undefined) return [];
   const { plan, options, copying } = facts;

@@ -2,13 +2,14 @@
 
 import { writeRefusalsOf } from '../cluster/checks/refused-writes.ts';
 import { replicasOf } from '../cluster/model/topology.ts';
-import { describeRemedy, seedsOf } from '../cluster/remedies/remedy.ts';
+import { seedsOf } from '../cluster/remedies/remedy.ts';
 import { evictableBytes } from '../cluster/settings/eviction.ts';
 import { memoryOf } from '../cluster/settings/memory.ts';
+import { describeRemedy, withFlag } from '../core/advice.ts';
 import { byteCount } from '../core/byte-count.ts';
-import { withFlag } from '../core/hint.ts';
 import { operationTraits } from '../plan/operation-traits.ts';
 import { rolesOf } from '../plan/predict-roles.ts';
+import type { PreflightResult } from '../plan/reports.ts';
 import { leftUnprotected } from '../plan/resilience.ts';
 import { replicasBeforeMoves } from '../plan/shards.ts';
 import { stepsOf } from '../plan/steps/kinds.ts';
@@ -22,7 +23,7 @@ import {
 } from '../protocol/text/server-replies.ts';
 import { type Facts, type Flow, isWritten, type Route, type Server } from './facts.ts';
 import { setupFor } from './newcomers.ts';
-import { forEach, note, type Objection, type Rule, refused, unchecked, warning, withReason } from './rule.ts';
+import { forEach, note, type Rule, refused, unchecked, warning, withReason } from './rule.ts';
 
 export const writesRule: Rule = {
   name: 'writes',
@@ -40,7 +41,7 @@ export const writesRule: Rule = {
     ),
 };
 
-function judgeTarget(flow: Flow, facts: Facts): Objection[] {
+function judgeTarget(flow: Flow, facts: Facts): PreflightResult[] {
   const { step, target, source, keys } = flow;
   const { steps, operation } = facts.plan;
   const getsReplicas =
@@ -58,7 +59,7 @@ function judgeTarget(flow: Flow, facts: Facts): Objection[] {
 }
 
 /** MIGRATE is a write on the source too, but one that a full server accepts. */
-function judgeSource({ way, source, keys }: Flow, facts: Facts): Objection[] {
+function judgeSource({ way, source, keys }: Flow, facts: Facts): PreflightResult[] {
   return way === 'migrate' && source !== undefined && keys > 0 ? refusalsOf(source, ['OOM'], facts) : [];
 }
 
@@ -68,7 +69,7 @@ function judgeSource({ way, source, keys }: Flow, facts: Facts): Objection[] {
  */
 const bytesForMove = 500_000;
 
-function judgeHeadroom({ step, source }: Flow): Objection[] {
+function judgeHeadroom({ step, source }: Flow): PreflightResult[] {
   if (step.kind !== 'move-slots' || source === undefined) return [];
   const { name, info } = source;
   const { usedBytes, limitBytes, policy } = memoryOf(info);
@@ -91,7 +92,7 @@ export function mayDropImport({ step, target: { info } }: Route): boolean {
   );
 }
 
-function judgeImport(flow: Flow, { plan, copying }: Facts): Objection[] {
+function judgeImport(flow: Flow, { plan, copying }: Facts): PreflightResult[] {
   if (!mayDropImport(flow) || plan.options.engine === 'migrate' || copying !== undefined) return [];
   const { name, info } = flow.target;
   const risk = `${name} has min-replicas-to-write. If it lost a replica during an atomic migration, ${brandedVersion(info)} would drop the remaining keys`;
@@ -100,7 +101,7 @@ function judgeImport(flow: Flow, { plan, copying }: Facts): Objection[] {
     : [note(`${risk}, so the slots move with MIGRATE.`)];
 }
 
-function refusalsOf(server: Server, ignored: readonly string[], { plan }: Facts): Objection[] {
+function refusalsOf(server: Server, ignored: readonly string[], { plan }: Facts): PreflightResult[] {
   const { name, info, settings, address } = server;
   const refusals = writeRefusalsOf(info, settings ?? new Map(), address, seedsOf(plan))
     .filter(({ code }) => !ignored.includes(code))

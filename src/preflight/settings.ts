@@ -9,12 +9,13 @@ import { byteCount } from '../core/byte-count.ts';
 import { groupBy } from '../core/collections.ts';
 import { counted } from '../core/counted.ts';
 import { nameOfRef } from '../plan/plan.ts';
+import type { PreflightResult } from '../plan/reports.ts';
 import { SLOT_COUNT } from '../protocol/slots/key-slot.ts';
 import { isLoopback } from '../protocol/text/addresses.ts';
 import { canonicalValue, numberIn } from '../protocol/text/directives.ts';
 import { infoNumber } from '../protocol/text/info.ts';
 import { canRewrite, serverHasBug, whyNoRewrite } from '../protocol/text/server-bugs.ts';
-import { type Objection, type Rule, refused, refusedUnless, warning, withReason } from './rule.ts';
+import { type Rule, refused, refusedUnless, warning, withReason } from './rule.ts';
 
 /** `effect` follows the name of the node. */
 interface Risk {
@@ -143,7 +144,7 @@ export const settingRule: Rule = {
     const value = canonicalValue(name, setups.step.value.toLowerCase());
     const accepted = { eviction: plan.options.allowEviction, downtime: setups.step.downtime };
     const [, check] = checks.find(([pattern]) => pattern.test(name)) ?? [];
-    return setups.targets.flatMap((setup): Objection[] => {
+    return setups.targets.flatMap((setup): PreflightResult[] => {
       const before = (other: string): string => settingOf(setup, other) ?? '';
       if (lockSettings.includes(name) && isLocked(new Map(lockSettings.map((one) => [one, before(one)]))))
         return [lockedByCutover(setup)];
@@ -158,7 +159,7 @@ export const settingRule: Rule = {
   },
 };
 
-function lockedByCutover({ node }: Setup): Objection {
+function lockedByCutover({ node }: Setup): PreflightResult {
   return refused(
     `A cutover has locked ${nameOfRef(node)} with this setting.`,
     'Only trib sync with --release should let it accept writes again.',

@@ -1,5 +1,6 @@
 /** Defines a finding about a group of Sentinels, as data. health.ts collects them. Pure. */
 
+import type { Remedy, Text } from '../core/advice.ts';
 import type { Severity } from '../core/severity.ts';
 import type { Address } from '../protocol/text/addresses.ts';
 import type { groupFindingKinds } from './finding-kinds.ts';
@@ -16,8 +17,7 @@ export interface GroupFinding {
   readonly message: string;
   /** Addresses of the affected nodes: "host:port". */
   readonly nodes: readonly string[];
-  /** The remedy: a sentence with command lines between backquotes. */
-  readonly cure?: string;
+  readonly cure?: readonly Remedy[];
 }
 
 export function found(
@@ -26,9 +26,9 @@ export function found(
   watched: WatchedMaster | undefined,
   message: string,
   nodes: readonly { readonly address: Address }[],
-  cure?: string,
+  cure?: Text,
 ): GroupFinding {
   const ofMaster = watched && { master: watched.name };
   const finding = { kind, severity, ...ofMaster, message, nodes: nodes.map(nameOf) };
-  return cure === undefined ? finding : { ...finding, cure };
+  return cure === undefined ? finding : { ...finding, cure: [{ text: cure }] };
 }

@@ -4,7 +4,7 @@
  * An error means that clients are not served, or that no replica could be promoted; a warning needs attention; a note
  * is for information.
  */
-import { advice } from '../core/advice.ts';
+import { advice, say } from '../core/advice.ts';
 import { severities } from '../core/severity.ts';
 import { found, type GroupFinding, type GroupFindingKind } from './finding.ts';
 import { type Group, nameOf } from './group.ts';
@@ -42,7 +42,7 @@ export function mayPass({ kind }: GroupFinding): boolean {
 function watchesNothing({ seed, masters }: Group): GroupFinding[] {
   if (masters.length > 0) return [];
   const name = nameOf({ address: seed });
-  const cure = `Name one: ${advice`trib call ${name} sentinel monitor mymaster HOST PORT 2`}.`;
+  const cure = say`Name one: ${advice`trib call ${name} sentinel monitor mymaster HOST PORT 2`}.`;
   const message = `Sentinel ${name} watches no master.`;
   return [found('no-master', 'error', undefined, message, [{ address: seed }], cure)];
 }

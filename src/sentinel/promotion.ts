@@ -1,8 +1,7 @@
 /** Decides which replicas a failover on request may promote. Pure. */
 
-import { advice } from '../core/advice.ts';
+import { advice, asAlternative, orWithFlag, say, withFlag } from '../core/advice.ts';
 import { TribError } from '../core/errors.ts';
-import { asAlternative, orWithFlag, withFlag } from '../core/hint.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
 import { hasTrait } from '../protocol/text/releases.ts';
 import { versionFrom } from '../protocol/text/server-replies.ts';
@@ -23,7 +22,7 @@ export function candidatesFor(
   if (leader !== undefined)
     throw new TribError('unsafe', `A failover of ${name} is in progress.`, {
       reason: 'cluster-unsettled',
-      hint: `${nameOf(leader.sentinel)} ends it when all replicas follow the new master, or after its failover-timeout of ${leader.view.failoverTimeoutMs / 1000} s. See ${advice`trib check ${formatAddress(group.seed)}`}`,
+      hint: say`${nameOf(leader.sentinel)} ends it when all replicas follow the new master, or after its failover-timeout of ${leader.view.failoverTimeoutMs / 1000} s. See ${advice`trib check ${formatAddress(group.seed)}`}`,
     });
   if (master.view === undefined && !force)
     throw new TribError('unsafe', `Master ${nameOf(master)} does not answer, so it cannot hand over.`, {
@@ -67,7 +66,7 @@ export function refuseHandover(group: Group, watched: WatchedMaster, contenders:
       ? []
       : [
           asAlternative(
-            `To promote a replica that is connected: ${advice`trib failover ${seed} ${nameOf(healthy)} --master ${watched.name}`}`,
+            say`To promote a replica that is connected: ${advice`trib failover ${seed} ${nameOf(healthy)} --master ${watched.name}`}`,
           ),
         ];
   throw new TribError(
@@ -76,7 +75,7 @@ export function refuseHandover(group: Group, watched: WatchedMaster, contenders:
     {
       reason: 'replica-not-ready',
       unchanged: true,
-      hint: [`See ${advice`trib check ${seed}`} for the reason.`, ...instead],
+      hint: [say`See ${advice`trib check ${seed}`} for the reason.`, ...instead],
     },
   );
 }
@@ -116,7 +115,7 @@ export function judgeAge(
     reason: 'data-at-risk',
     unchanged: true,
     hint: orWithFlag(
-      `${other} a replica that has these writes; see ${advice`trib check`}. To discard them, add --allow-data-loss.`,
+      say`${other} a replica that has these writes; see ${advice`trib check`}. To discard them, add --allow-data-loss.`,
       '--allow-data-loss',
     ),
   });

@@ -2,7 +2,7 @@
  * Finds problems of the Sentinels: too few that answer, stale ones, and ones that disagree or do not know each other.
  * Pure.
  */
-import { advice } from '../core/advice.ts';
+import { advice, say, type Text } from '../core/advice.ts';
 import { groupBy } from '../core/collections.ts';
 import { counted } from '../core/counted.ts';
 import { formatAddress, isLoopback } from '../protocol/text/addresses.ts';
@@ -43,10 +43,10 @@ export function majorityOf(voters: number): number {
 }
 
 /** How to make Sentinels and replicas that are gone for good forgotten. */
-export function resetRemedy({ sentinels }: Group, name: string): string {
+export function resetRemedy({ sentinels }: Group, name: string): Text {
   const [first] = sentinels.filter(({ view }) => view !== undefined);
   const { host, port } = first?.address ?? { host: 'HOST', port: 26379 };
-  return `If it is gone for good, reset the Sentinels one after another, 30 s apart: ${advice`redis-cli -h ${host} -p ${port} sentinel reset ${name}`}.`;
+  return say`If it is gone for good, reset the Sentinels one after another, 30 s apart: ${advice`redis-cli -h ${host} -p ${port} sentinel reset ${name}`}.`;
 }
 
 /** Failovers need the votes of a majority, and the agreement of `quorum` Sentinels that the master is down. */
@@ -58,7 +58,7 @@ function votes(watched: WatchedMaster, watchers: readonly Watcher[], group: Grou
   const findings: GroupFinding[] = [];
   if (watchers.length < majority) {
     const message = `Only ${watchers.length} of ${voters} Sentinels of ${name} ${verb}. No replica can be promoted: that takes ${majority}.`;
-    const cure = `Start the other Sentinels. ${resetRemedy(group, name)}`;
+    const cure = say`Start the other Sentinels. ${resetRemedy(group, name)}`;
     findings.push(found('no-majority', 'error', watched, message, sentinelsOf(watchers), cure));
   }
   // Without a majority, a quorum above the number of Sentinels is the only further cause.
@@ -73,7 +73,7 @@ function votes(watched: WatchedMaster, watchers: readonly Watcher[], group: Grou
   const message = `The quorum of ${name} is ${quorum}, but ${reason}. Its failure would have no consequence.`;
   const cure =
     quorum > voters
-      ? `Lower the quorum: ${advice`trib call ${formatAddress(group.seed)} sentinel set ${name} quorum ${majority}`}.`
+      ? say`Lower the quorum: ${advice`trib call ${formatAddress(group.seed)} sentinel set ${name} quorum ${majority}`}.`
       : 'Start the other Sentinels.';
   return [...findings, found('no-quorum', 'error', watched, message, sentinelsOf(unmet), cure)];
 }
@@ -102,7 +102,7 @@ function strangers(watched: WatchedMaster, watchers: readonly Watcher[]): GroupF
     const unaware = others.filter((other) => other.sentinel.id !== sentinel.id);
     if (unaware.length === 0) return [];
     const message = `Sentinel ${nameOf(sentinel)} is not known to ${namesOf(sentinelsOf(unaware))}.`;
-    const cure = `Open the port of ${nameOf(master)} to both: Sentinels find each other through the master. If it requires a password, each of them needs it: ${advice`redis-cli -h ${sentinel.address.host} -p ${sentinel.address.port} sentinel set ${name} auth-pass PASSWORD`}.`;
+    const cure = say`Open the port of ${nameOf(master)} to both: Sentinels find each other through the master. If it requires a password, each of them needs it: ${advice`redis-cli -h ${sentinel.address.host} -p ${sentinel.address.port} sentinel set ${name} auth-pass PASSWORD`}.`;
     return [found('unknown-sentinel', 'error', watched, message, [sentinel], cure)];
   });
 }
@@ -139,7 +139,7 @@ function stale(watched: WatchedMaster, watchers: readonly Watcher[], group: Grou
     if (!isListed || watchers.some((other) => other.sentinel === sentinel)) return [];
     const reason = sentinel.view === undefined ? 'does not answer' : `no longer watches ${name}`;
     const message = `Sentinel ${nameOf(sentinel)} ${reason}, but still counts as a voter for ${name}.`;
-    const cure = `${sentinel.view === undefined ? 'Start it again. ' : ''}${resetRemedy(group, name)}`;
+    const cure = say`${sentinel.view === undefined ? 'Start it again. ' : ''}${resetRemedy(group, name)}`;
     return [found('stale-sentinel', 'warning', watched, message, [sentinel], cure)];
   });
 }
@@ -150,7 +150,7 @@ function tooFew(watched: WatchedMaster, watchers: readonly Watcher[], group: Gro
   if (voters >= fewest) return [];
   const { host, port } = master.address;
   const message = `Only ${counted(voters, 'Sentinel')} ${voters === 1 ? 'watches' : 'watch'} ${name}. If ${voters === 1 ? 'it' : 'one'} fails, no replica can be promoted.`;
-  const cure = `Start Sentinels on other hosts until there are ${fewest}, with this line in their configuration: ${advice`sentinel monitor ${name} ${host} ${port} 2`}.`;
+  const cure = say`Start Sentinels on other hosts until there are ${fewest}, with this line in their configuration: ${advice`sentinel monitor ${name} ${host} ${port} 2`}.`;
   return [found('few-sentinels', 'warning', watched, message, group.sentinels, cure)];
 }
 

@@ -3,8 +3,8 @@
 import { writeObstaclesOf } from '../cluster/checks/refused-writes.ts';
 import { usualSyncSeconds } from '../cluster/checks/sync-failure.ts';
 import { tolerableLagBytes } from '../cluster/outages/copies.ts';
-import { describeRemedy, redisCli } from '../cluster/remedies/remedy.ts';
-import { advice, inMessage } from '../core/advice.ts';
+import { redisCli } from '../cluster/remedies/remedy.ts';
+import { advice, describeRemedy, say, type Text } from '../core/advice.ts';
 import { counted } from '../core/counted.ts';
 import { withoutFullStop } from '../core/sentence.ts';
 import { type Address, formatAddress, sameAddress } from '../protocol/text/addresses.ts';
@@ -79,14 +79,14 @@ function masterProblems(group: Group, watched: WatchedMaster): GroupFinding[] {
   const wait = advice`trib wait ${formatAddress(group.seed)}`;
   if (master.view === undefined && !ofMaster.some(({ view }) => isMissed(view))) {
     const message = `${own} cannot be reached from here (${reasonOf(master)}), although the Sentinels reach it. Clients get this address from them.`;
-    const cure = `If clients cannot reach it either, announce another address: set replica-announce-ip on each server, then name the master by it on each Sentinel: ${advice`sentinel remove ${name}`} and ${advice`sentinel monitor ${name} HOST PORT QUORUM`}.`;
+    const cure = say`If clients cannot reach it either, announce another address: set replica-announce-ip on each server, then name the master by it on each Sentinel: ${advice`sentinel remove ${name}`} and ${advice`sentinel monitor ${name} HOST PORT QUORUM`}.`;
     return [found('unreachable-address', 'error', watched, message, [master], cure)];
   }
   if (master.view === undefined) {
     const canReplace =
       watchers.length >= majorityOf(votersOf(watchers)) && candidatesIn(group, watched).length > 0;
     const cure = canReplace
-      ? `The Sentinels replace it: ${wait}.${candidatesIn(group, watched).some(isOfUnknownAge) ? ' Copy its files before you start it again: they may choose a replica with older data, which it then copies.' : ''}`
+      ? say`The Sentinels replace it: ${wait}.${candidatesIn(group, watched).some(isOfUnknownAge) ? ' Copy its files before you start it again: they may choose a replica with older data, which it then copies.' : ''}`
       : 'The Sentinels cannot replace it; the other problems give the reason. Start it again only with its data: a master that returns empty empties its replicas.';
     return [
       found('master-down', 'error', watched, `${own} does not answer (${reasonOf(master)}).`, [master], cure),
@@ -95,13 +95,13 @@ function masterProblems(group: Group, watched: WatchedMaster): GroupFinding[] {
   if (master.view.role === 'replica') {
     const { master: other } = master.view;
     const message = `${own} is a replica of ${other === undefined ? 'another server' : formatAddress(other)}.`;
-    const cure = `The Sentinels promote a replica if this lasts: ${wait}.`;
+    const cure = say`The Sentinels promote a replica if this lasts: ${wait}.`;
     return [found('wrong-role', 'error', watched, message, [master], cure)];
   }
   if (suspecting.length === 0) return [];
   const by = namesOf(sentinelsOf(suspecting));
   const message = `${own} answers, but is down according to ${by}.`;
-  const cure = `Open its port to these Sentinels. If it requires a password, they need it: ${advice`trib call ${formatAddress(group.seed)} sentinel set ${name} auth-pass PASSWORD`}.`;
+  const cure = say`Open its port to these Sentinels. If it requires a password, they need it: ${advice`trib call ${formatAddress(group.seed)} sentinel set ${name} auth-pass PASSWORD`}.`;
   return [found('reported-down', 'error', watched, message, [master], cure)];
 }
 
@@ -116,16 +116,16 @@ function oldCopies(watched: WatchedMaster): GroupFinding[] {
   });
 }
 
-function saveAdvice(replica: Server): string {
-  return `Save the keys now, and copy the RDB file out of the replica's folder: ${inMessage(redisCli(replica, 'save'))}.`;
+function saveAdvice(replica: Server): Text {
+  return say`Save the keys now, and copy the RDB file out of the replica's folder: ${redisCli(replica, 'save')}.`;
 }
 
-function forceAdvice({ seed }: Group, { name }: WatchedMaster, replica: Server): string {
+function forceAdvice({ seed }: Group, { name }: WatchedMaster, replica: Server): Text {
   const allow =
     replica.view?.priority === 0
-      ? `${inMessage(redisCli(replica, 'config', 'set', 'replica-priority', '100'))}, then `
+      ? say`${redisCli(replica, 'config', 'set', 'replica-priority', '100')}, then `
       : '';
-  return `${allow}${advice`trib failover ${formatAddress(seed)} ${nameOf(replica)} --master ${name} --force`}`;
+  return say`${allow}${advice`trib failover ${formatAddress(seed)} ${nameOf(replica)} --master ${name} --force`}`;
 }
 
 /** What `check` and `failover` say about a replica with other data than its master. */
@@ -141,7 +141,7 @@ export function divergence(
     const message = `${counts} Whether the master has lost writes is unknown.`;
     return found('other-history', 'warning', watched, message, nodes, saveAdvice(replica));
   }
-  const cure = `${saveAdvice(replica)} To continue with them, which discards what the master has written since: ${forceAdvice(group, watched, replica)}.`;
+  const cure = say`${saveAdvice(replica)} To continue with them, which discards what the master has written since: ${forceAdvice(group, watched, replica)}.`;
   return found('master-lost-data', 'error', watched, counts, nodes, cure);
 }
 
@@ -161,7 +161,7 @@ function betterCopies(group: Group, watched: WatchedMaster): GroupFinding[] {
   const cure =
     best === undefined || contenders.includes(best)
       ? keep
-      : `${saveAdvice(best)} Then promote it: ${forceAdvice(group, watched, best)}. ${keep}`;
+      : say`${saveAdvice(best)} Then promote it: ${forceAdvice(group, watched, best)}. ${keep}`;
   const message = `The Sentinels would promote a replica with old data: ${lack}`;
   return [found('old-candidate', 'error', watched, message, contenders, cure)];
 }
@@ -209,7 +209,7 @@ function candidateProblems(group: Group, watched: WatchedMaster): GroupFinding[]
   const { name, master, replicas } = watched;
   const { host, port } = master.address;
   if (replicas.length === 0) {
-    const cure = `Make an empty server its replica: ${advice`redis-cli -h HOST -p PORT replicaof ${host} ${port}`}.`;
+    const cure = say`Make an empty server its replica: ${advice`redis-cli -h HOST -p PORT replicaof ${host} ${port}`}.`;
     const message = `Master ${name} (${nameOf(master)}) has no replica that could take over.`;
     return [found('master-without-replica', 'warning', watched, message, [master], cure)];
   }
@@ -220,7 +220,7 @@ function candidateProblems(group: Group, watched: WatchedMaster): GroupFinding[]
   const chosen = replicas.find((replica) => !isOfUnknownAge(replica));
   const cure =
     isByPriority && chosen !== undefined
-      ? `Allow one: ${inMessage(redisCli(chosen, 'config', 'set', 'replica-priority', '100'))}.`
+      ? say`Allow one: ${redisCli(chosen, 'config', 'set', 'replica-priority', '100')}.`
       : undefined;
   return [found('no-candidate', severity, watched, message, replicas, cure)];
 }
@@ -238,11 +238,11 @@ function replicaProblems(group: Group, watched: WatchedMaster, replica: Server):
       watched.configEpoch > 0 && lastSeen(group.sentinels, replica.address) === undefined;
     if (isSuspected) {
       const message = `${own} of ${name} does not answer (${reasonOf(replica)}).`;
-      const cure = `${hasMissedFailover ? 'It has not answered since the failover. If its files may have writes that the new master lacks, copy them: it overwrites them when it starts. ' : ''}Start it again. ${resetRemedy(group, name)}`;
+      const cure = say`${hasMissedFailover ? 'It has not answered since the failover. If its files may have writes that the new master lacks, copy them: it overwrites them when it starts. ' : ''}Start it again. ${resetRemedy(group, name)}`;
       return [found('stale-replica', 'warning', watched, message, [replica], cure)];
     }
     const message = `${own} of ${name} cannot be reached from here (${reasonOf(replica)}), although the Sentinels reach it.`;
-    const cure = `If clients cannot reach it either, announce another address: ${inMessage(redisCli(replica, 'config', 'set', 'replica-announce-ip', 'ADDRESS'))}.`;
+    const cure = say`If clients cannot reach it either, announce another address: ${redisCli(replica, 'config', 'set', 'replica-announce-ip', 'ADDRESS')}.`;
     return [found('unreachable-address', 'warning', watched, message, [replica], cure)];
   }
   if (!follows(replica, watched)) {
@@ -254,8 +254,8 @@ function replicaProblems(group: Group, watched: WatchedMaster, replica: Server):
     const otherwise =
       master.view === undefined
         ? ''
-        : ` If not, and its own keys are not needed: ${inMessage(redisCli(replica, 'replicaof', master.address.host, String(master.address.port)))}.`;
-    const cure = `The Sentinels correct this after some seconds.${otherwise}`;
+        : say` If not, and its own keys are not needed: ${redisCli(replica, 'replicaof', master.address.host, String(master.address.port))}.`;
+    const cure = say`The Sentinels correct this after some seconds.${otherwise}`;
     const message = `${nameOf(replica)} should be a replica of ${name} (${nameOf(master)}), but ${instead}.`;
     return [found('other-master', 'warning', watched, message, [replica], cure)];
   }
@@ -267,7 +267,7 @@ function linkProblems(group: Group, watched: WatchedMaster, replica: Server): Gr
   const { view } = replica;
   if (view === undefined || master.view === undefined) return [];
   const own = `Replica ${nameOf(replica)}`;
-  const wait = `Wait for it: ${advice`trib wait ${formatAddress(group.seed)} --for replicas`}.`;
+  const wait = say`Wait for it: ${advice`trib wait ${formatAddress(group.seed)} --for replicas`}.`;
   const { linkDownSeconds = 0 } = view;
   if (view.syncing) {
     const message = `${own} is loading the data of its master ${nameOf(master)}.`;
@@ -287,7 +287,7 @@ function linkProblems(group: Group, watched: WatchedMaster, replica: Server): Gr
     const isPreferred = contendersAmong(candidatesIn(group, watched)).every((one) => one === replica);
     const risk = isPreferred ? ' If the master fails, the Sentinels may promote it without them.' : '';
     const message = `${own} is connected to its master ${nameOf(master)}, but has not applied the last ${lagBytes} bytes of writes.${risk}`;
-    const cure = `See its log and its load. If it was paused by mistake: ${inMessage(redisCli(replica, 'client', 'unpause'))}.`;
+    const cure = say`See its log and its load. If it was paused by mistake: ${redisCli(replica, 'client', 'unpause')}.`;
     return [found('replica-behind', 'warning', watched, message, [replica], cure)];
   }
   if (lagBytes <= tolerableLagBytes) return [];
@@ -300,7 +300,7 @@ function priorityNote(watched: WatchedMaster, replica: Server): GroupFinding[] {
   const isOnly = watched.replicas.every(({ view }) => view?.priority === 0);
   if (replica.view?.priority !== 0 || isOnly) return [];
   const message = `Replica ${nameOf(replica)} is never promoted: its replica-priority is 0.`;
-  const cure = `If that is not intended: ${inMessage(redisCli(replica, 'config', 'set', 'replica-priority', '100'))}.`;
+  const cure = say`If that is not intended: ${redisCli(replica, 'config', 'set', 'replica-priority', '100')}.`;
   return [found('never-promoted', 'note', watched, message, [replica], cure)];
 }
 

@@ -2,7 +2,7 @@
 
 import { describeValues, lacksPasswordOf } from '../cluster/checks/drift.ts';
 import { redisCli } from '../cluster/remedies/remedy.ts';
-import { advice, inMessage } from '../core/advice.ts';
+import { advice, say } from '../core/advice.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
 import { found, type GroupFinding } from './finding.ts';
 import {
@@ -39,7 +39,7 @@ function differing(group: Group, watched: WatchedMaster): GroupFinding[] {
     );
     if (values === undefined) return [];
     const message = `The Sentinels of ${name} have different values of ${setting}: ${values}.`;
-    const cure = `${advice`trib call ${formatAddress(group.seed)} sentinel set ${name} ${setting} VALUE`} sets it everywhere.`;
+    const cure = say`${advice`trib call ${formatAddress(group.seed)} sentinel set ${name} ${setting} VALUE`} sets it everywhere.`;
     return [found('configuration-drift', 'warning', watched, message, sentinelsOf(watchers), cure)];
   });
 }
@@ -53,7 +53,7 @@ function wrongPasswords(watched: WatchedMaster): GroupFinding[] {
     const isNow = server.role === 'replica' && closed.includes(watched.master);
     const when = isNow ? '' : ' after a failover';
     const message = `${nameOf(server)} cannot replicate from ${namesOf(closed)}${when}: its masterauth is not their password.`;
-    const cure = `${inMessage(redisCli(server, 'config', 'set', 'masterauth', 'PASSWORD'))}, and the same in its configuration file.`;
+    const cure = say`${redisCli(server, 'config', 'set', 'masterauth', 'PASSWORD')}, and the same in its configuration file.`;
     return [found('wrong-password', isNow ? 'error' : 'warning', watched, message, [server], cure)];
   });
 }

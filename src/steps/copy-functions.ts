@@ -6,7 +6,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Outcome, StepContext } from '../context/context.ts';
 import { warning } from '../context/events.ts';
-import { advice } from '../core/advice.ts';
+import { advice, say } from '../core/advice.ts';
 import { TribError } from '../core/errors.ts';
 import type { CopyFunctions, CopyLibraries } from '../plan/steps/copy-functions.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
@@ -28,7 +28,7 @@ export async function copyFunctions(step: CopyFunctions, context: StepContext): 
   if (present.size > 0) {
     if (isDeepStrictEqual(present, wanted)) return 'already';
     throw new TribError('unsafe', `${formatAddress(target.address)} already has other functions.`, {
-      hint: `If they are not needed, run FUNCTION FLUSH on it, then ${advice`trib resume`}.`,
+      hint: say`If they are not needed, run FUNCTION FLUSH on it, then ${advice`trib resume`}.`,
     });
   }
   const payload = await source.callOrFail(['FUNCTION', 'DUMP'], { repeatable: true });

@@ -12,7 +12,7 @@ import { type StepContext, uninterruptible } from '../context/context.ts';
 import { DataWait, joinLimit } from '../context/data-wait/wait.ts';
 import { note, warning } from '../context/events.ts';
 import { askOtherOwners } from '../context/file-owners.ts';
-import { inMessage } from '../core/advice.ts';
+import { say } from '../core/advice.ts';
 import { TribError } from '../core/errors.ts';
 import { withoutFullStop } from '../core/sentence.ts';
 import { unavoidable } from '../core/unavoidable.ts';
@@ -31,7 +31,7 @@ export async function stopSharedSnapshots(node: Peer, owners: Owners, context: S
   context.emit(
     warning(
       (await setting.catch(ifFailed(undefined))) === undefined
-        ? `trib could not turn off the snapshots of ${name}, whose RDB file ${whose}. Stop it before its next save empties that file: ${inMessage(redisCli(node, 'shutdown', 'nosave'))}`
+        ? say`trib could not turn off the snapshots of ${name}, whose RDB file ${whose}. Stop it before its next save empties that file: ${redisCli(node, 'shutdown', 'nosave')}`
         : `trib has turned off the snapshots of ${name} until it restarts, because its RDB file ${whose}.`,
     ),
   );

@@ -9,7 +9,7 @@ import { type Outcome, type StepContext, stillWaiting, waitFor } from '../contex
 import { warning } from '../context/events.ts';
 import { Conflict } from '../context/jobs/conflict.ts';
 import { saveConfig } from '../context/save-config.ts';
-import { advice } from '../core/advice.ts';
+import { advice, say } from '../core/advice.ts';
 import { TribError } from '../core/errors.ts';
 import type { MoveContext } from '../move/context.ts';
 import { type NodeRef, nameOfRef } from '../plan/plan.ts';
@@ -48,7 +48,7 @@ export async function forget(step: Forget, context: MoveContext): Promise<Outcom
   const remaining = new Map(step.nodes.map((node) => [node.id, node]));
   const giveUp = (reason: string) =>
     new TribError('timeout', `${step.name} is still known to some nodes: ${reason}.`, {
-      hint: `See ${advice`trib check`}. If the node has slots, move them away with trib drain or trib del-node --drain.`,
+      hint: say`See ${advice`trib check`}. If the node has slots, move them away with trib drain or trib del-node --drain.`,
     });
   await waitFor(context, giveUp, async ({ renew, elapsedMs }) => {
     const asked = [...remaining.values()].filter((node) => !unreachable.has(node));
@@ -126,7 +126,7 @@ async function askLeaving(
 function refuseNeeded(step: Forget, knowing: readonly Answer[], own: Answer | undefined): void {
   if (step.onlyIfFailed && own?.lines !== undefined)
     throw new Conflict(`${step.name} is running again, so it stays in the cluster.`, {
-      hint: `See ${advice`trib check`}.`,
+      hint: say`See ${advice`trib check`}.`,
     });
   if (
     step.superseded !== true &&

@@ -1,8 +1,9 @@
 /** Creates the compaction rules of a plan that their series lack, wherever these are now. */
+
 import { ReplyError } from '../client/command.ts';
 import type { StepContext } from '../context/context.ts';
 import { note, warning } from '../context/events.ts';
-import { advice } from '../core/advice.ts';
+import { advice, say } from '../core/advice.ts';
 import { inChunks } from '../core/collections.ts';
 import { TribError } from '../core/errors.ts';
 import type { KeepRules } from '../plan/steps/keep-rules.ts';
@@ -54,7 +55,7 @@ export async function keepRules(step: KeepRules, context: StepContext): Promise<
   if (failed[0] === undefined) return created.length + gaps.length > 0 ? 'done' : 'already';
   const refused = failed.flatMap(({ rules }) => rules);
   throw new TribError('failed', aboutRules(refused, `could not be created (${failed[0].reply.message})`), {
-    hint: `The time series have arrived, and the plan lists their rules. Remove the cause, then run ${advice`trib resume`}.`,
+    hint: say`The time series have arrived, and the plan lists their rules. Remove the cause, then run ${advice`trib resume`}.`,
   });
 }
 

@@ -11,7 +11,7 @@ import { type Outcome, reportingWait, type StepContext } from '../context/contex
 import { DataWait, joinLimit } from '../context/data-wait/wait.ts';
 import { workerOfPlan } from '../context/data-wait/workers.ts';
 import { warning } from '../context/events.ts';
-import { advice } from '../core/advice.ts';
+import { advice, say } from '../core/advice.ts';
 import { TribError } from '../core/errors.ts';
 import { operationTraits } from '../plan/operation-traits.ts';
 import { type NodeRef, nameOfRef } from '../plan/plan.ts';
@@ -94,7 +94,7 @@ async function untilInPlace(
 ): Promise<{ readonly waited: Outcome; readonly view: NodeView | undefined }> {
   const { pool, plan } = context;
   const others = witnesses.filter(({ id }) => id !== node.id);
-  const hint = `See: ${advice`trib check ${nameOfRef(others[0] ?? node)}`}`;
+  const hint = say`See: ${advice`trib check ${nameOfRef(others[0] ?? node)}`}`;
   const giveUp = (reason: string) =>
     new TribError('timeout', `${subject} is not ready: ${reason}.`, { hint });
   let master: Peer | undefined;

@@ -10,7 +10,7 @@ import { lacksPasswordOf } from '../cluster/checks/drift.ts';
 import { lineIn, type NodeView } from '../cluster/model/topology.ts';
 import { type StepContext, stillWaiting, waitFor } from '../context/context.ts';
 import { warning } from '../context/events.ts';
-import { advice } from '../core/advice.ts';
+import { advice, say } from '../core/advice.ts';
 import { TribError } from '../core/errors.ts';
 import { type NodeRef, nameOfRef } from '../plan/plan.ts';
 import { stepsOf } from '../plan/steps/kinds.ts';
@@ -36,7 +36,7 @@ export async function untilMasterAnswers(
       code,
       `${nameOfRef(node)} was not made a replica of ${nameOfRef(master)}, which ${reason}.`,
       {
-        hint: `See: ${advice`trib check ${nameOfRef(node)}`}`,
+        hint: say`See: ${advice`trib check ${nameOfRef(node)}`}`,
       },
     );
   await waitFor(

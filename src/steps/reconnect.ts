@@ -40,7 +40,7 @@ export async function reconnect({ nodes, forgotten }: Reconnect, context: StepCo
   const views = (await poll(() => tryAskNodes(context.pool, nodes), {
     ...joinLimits(context),
     until: (answer) => typeof answer !== 'string',
-    giveUp: (reason) => new TribError('timeout', `Some nodes do not answer: ${reason}.`),
+    giveUp: (reason) => new TribError('timeout', `Some nodes do not answer: ${reason as string}.`),
   })) as readonly NodeView[];
   if (context.allowDataLoss !== true) refuseRivals(views);
   const mayBeBanned =
@@ -125,7 +125,7 @@ async function connectAll(
       );
     },
     giveUp: ([reason]) =>
-      new TribError('timeout', `The nodes have not reconnected: ${reason}.`, {
+      new TribError('timeout', `The nodes have not reconnected: ${reason as string}.`, {
         hint: 'Use addresses at which the nodes reach each other, including their bus ports (usually the port + 10000). A failed master is accepted again after twice the node timeout; then run trib fix again.',
       }),
   });

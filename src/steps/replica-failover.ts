@@ -7,9 +7,8 @@ import type { Outcome, StepContext } from '../context/context.ts';
 import { DataWait, joinLimit } from '../context/data-wait/wait.ts';
 import { workerOfPlan } from '../context/data-wait/workers.ts';
 import { warning } from '../context/events.ts';
-import { advice } from '../core/advice.ts';
+import { advice, orWithFlag, say } from '../core/advice.ts';
 import { Interrupted, TribError } from '../core/errors.ts';
-import { orWithFlag } from '../core/hint.ts';
 import { withoutFullStop } from '../core/sentence.ts';
 import { type NodeRef, nameOfRef } from '../plan/plan.ts';
 import type { ReplicaFailover } from '../plan/steps/replica-failover.ts';
@@ -50,7 +49,7 @@ export async function replicaFailover(
     throw wait.explain(
       new TribError('timeout', `The copy for ${names.join(', ')} does not advance.`, {
         hint: orWithFlag(
-          `See the logs of the replica and its master. If the copy is only slow, raise --join-timeout. If the master may be down, see ${advice`trib check`} first.`,
+          say`See the logs of the replica and its master. If the copy is only slow, raise --join-timeout. If the master may be down, see ${advice`trib check`} first.`,
           '--join-timeout',
         ),
       }),

@@ -4,7 +4,7 @@ import { ReplyError, refusal } from '../client/command.ts';
 import { lineIn, type NodeView } from '../cluster/model/topology.ts';
 import { type Outcome, waitFor } from '../context/context.ts';
 import { saveConfig } from '../context/save-config.ts';
-import { advice } from '../core/advice.ts';
+import { advice, say } from '../core/advice.ts';
 import { TribError } from '../core/errors.ts';
 import { untilTrimmed } from '../move/atomic/tasks.ts';
 import type { MoveContext } from '../move/context.ts';
@@ -71,7 +71,7 @@ function refuseWithoutSubstitute(step: Replicate, view: NodeView, { plan }: Move
     {
       hint:
         plan.operation === 'replicate'
-          ? `For a new plan: ${advice`trib replicate ${nameOfRef(step.node)} --spread`}`
+          ? say`For a new plan: ${advice`trib replicate ${nameOfRef(step.node)} --spread`}`
           : 'Apply the topology file again for a new plan.',
     },
   );

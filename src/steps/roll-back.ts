@@ -10,7 +10,7 @@ import { type Command, ifFailed, ReplyError } from '../client/command.ts';
 import type { NodeClient } from '../client/node-client.ts';
 import { oldCopiesInDoubt, thoseInDoubt } from '../cluster/slots/old-copies.ts';
 import type { Outcome, StepContext } from '../context/context.ts';
-import { advice } from '../core/advice.ts';
+import { advice, say } from '../core/advice.ts';
 import { delay } from '../core/clock.ts';
 import { sumOf } from '../core/collections.ts';
 import { TribError } from '../core/errors.ts';
@@ -64,7 +64,7 @@ export async function rollBack(step: RollBack, context: MoveContext): Promise<Ou
   const ofHolder = ownLineOf(lines);
   if (!isMaster(ofHolder) || !isMaster(ofOwner)) {
     throw new TribError('unsafe', `${nameOfRef(step.source)} or ${nameOfRef(step.target)} has failed over.`, {
-      hint: `Run ${advice`trib fix --roll-back`} again.`,
+      hint: say`Run ${advice`trib fix --roll-back`} again.`,
     });
   }
   const open = new SlotSet([...ofHolder.importing, ...ofOwner.migrating].map(({ slot }) => slot));

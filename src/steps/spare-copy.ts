@@ -8,7 +8,7 @@ import { peerOfLine } from '../client/peer.ts';
 import { isUp } from '../cluster/model/node-state.ts';
 import { nodeById, type Topology } from '../cluster/model/topology.ts';
 import { type Outcome, reportingWait, waitFor, watchElection } from '../context/context.ts';
-import { advice } from '../core/advice.ts';
+import { advice, say } from '../core/advice.ts';
 import { TribError } from '../core/errors.ts';
 import type { MoveContext } from '../move/context.ts';
 import { reviewMaster } from '../move/recovery/review.ts';
@@ -48,7 +48,7 @@ export async function untilCopyIsSpare(
   let lines = seen;
   const giveUp = (reason: string) =>
     new TribError('timeout', `${name} keeps its data, which may be the only copy: ${reason}.`, {
-      hint: `Do not stop it. See: ${advice`trib check ${name}`}`,
+      hint: say`Do not stop it. See: ${advice`trib check ${name}`}`,
     });
   const isElectionOver = watchElection(context.clock);
   const report = reportingWait(context, `a master is down, so the copy on ${name} may be needed`);
@@ -106,6 +106,6 @@ async function whyDown(
 
 export function electedMeanwhile(name: string): TribError {
   return new TribError('unsafe', `${name} has been elected master meanwhile, so it stays in its shard.`, {
-    hint: `Do not stop it. See: ${advice`trib check ${name}`}`,
+    hint: say`Do not stop it. See: ${advice`trib check ${name}`}`,
   });
 }

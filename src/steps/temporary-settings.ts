@@ -7,7 +7,7 @@ import { redisCli } from '../cluster/remedies/remedy.ts';
 import type { Context, StepContext } from '../context/context.ts';
 import { newMasterOf } from '../context/data-wait/workers.ts';
 import { type TribEvent, warning } from '../context/events.ts';
-import { advice, inMessage } from '../core/advice.ts';
+import { advice, joinText, say } from '../core/advice.ts';
 import { filterAsync } from '../core/collections.ts';
 import { TribError } from '../core/errors.ts';
 import { withoutFullStop } from '../core/sentence.ts';
@@ -71,7 +71,7 @@ export class TemporarySettings {
       context,
     );
     for (const { address } of lacking) {
-      const message = `${formatAddress(address)} keeps ${noFailover} yes: if it were elected without the data of its new master, that data would be lost. Once it is in sync, resume the plan, or run: ${advice`redis-cli -h ${address.host} -p ${address.port} config set ${noFailover} no`}`;
+      const message = say`${formatAddress(address)} keeps ${noFailover} yes: if it were elected without the data of its new master, that data would be lost. Once it is in sync, resume the plan, or run: ${advice`redis-cli -h ${address.host} -p ${address.port} config set ${noFailover} no`}`;
       context.emit(warning(message));
     }
   }
@@ -89,9 +89,9 @@ async function isHalfReplaced({ plan, pool }: StepContext): Promise<boolean> {
 }
 
 function stillPinned(nodes: readonly NodeRef[]): TribEvent {
-  const commands = nodes.map((node) => inMessage(redisCli(node, 'config', 'set', allowMigration, 'yes')));
+  const commands = nodes.map((node) => redisCli(node, 'config', 'set', allowMigration, 'yes'));
   const heading = `${allowMigration} is still no on ${nodes.map(nameOfRef).join(', ')}, so that no replica leaves the shard before you resume the plan. If you give the plan up, run:`;
-  return warning([heading, ...commands].join('\n  '));
+  return warning(joinText([heading, ...commands], '\n  '));
 }
 
 /** The nodes that follow the master of another shard by now, have no link to it, and stay in the cluster. */
@@ -187,7 +187,7 @@ export async function restoreDirective(
     return true;
   } catch (error) {
     const { host, port } = node.address;
-    const message = `${name} of ${formatAddress(node.address)} was not restored to ${value}: ${withoutFullStop(asFailure(error).message)}. To restore it, run: ${advice`redis-cli -h ${host} -p ${port} config set ${name} ${value}`}`;
+    const message = say`${name} of ${formatAddress(node.address)} was not restored to ${value}: ${withoutFullStop(asFailure(error).message)}. To restore it, run: ${advice`redis-cli -h ${host} -p ${port} config set ${name} ${value}`}`;
     context.emit(warning(message));
     return false;
   }

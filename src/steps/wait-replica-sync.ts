@@ -8,7 +8,7 @@ import { lineIn, type NodeView, type Replication } from '../cluster/model/topolo
 import type { Outcome, StepContext } from '../context/context.ts';
 import { DataWait, joinLimit } from '../context/data-wait/wait.ts';
 import { workerOfPlan } from '../context/data-wait/workers.ts';
-import { advice } from '../core/advice.ts';
+import { advice, say } from '../core/advice.ts';
 import { TribError } from '../core/errors.ts';
 import { type NodeRef, nameOfRef } from '../plan/plan.ts';
 import type { WaitReplicaSync } from '../plan/steps/waits.ts';
@@ -72,5 +72,7 @@ async function refuseLost(view: NodeView | undefined, master: NodeRef, context: 
     throw new TribError('unsafe', `${nameOfRef(master)} is no longer a master.`);
   // One that has returned keeps the mark for up to twice the node timeout.
   if (hasFailed && (await presenceOf(master, context, answering)) !== 'there')
-    throw new TribError('failed', `${nameOfRef(master)} has failed.`, { hint: `See ${advice`trib check`}.` });
+    throw new TribError('failed', `${nameOfRef(master)} has failed.`, {
+      hint: say`See ${advice`trib check`}.`,
+    });
 }

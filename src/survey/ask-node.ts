@@ -126,7 +126,7 @@ export async function findNodeAt(
   const view = await askView(pool.whoeverIsAt({ host, port }), options).catch((error: unknown) => {
     const isStranger = !isLoopback(host) && pool.directory.clusterAt({ host, port }) === undefined;
     if (!(isStranger && error instanceof ConnectionLost && isRefused(error))) throw error;
-    throw new ConnectionLost(error.message, { ...error.asCause, hint: [...error.parts, bindQuestion] });
+    throw new ConnectionLost(error.text, { ...error.asCause, hint: [...error.remedies, bindQuestion] });
   });
   const isAnnounced = await noteAddress(pool, view);
   return isAnnounced && isIP(host) === 0 ? { ...view, isNameOfOwnIp: true } : view;
@@ -292,5 +292,5 @@ function bytesOf(address: Address, command: Command, reply: Reply | undefined, i
   const error = refusal(address, command, reply);
   if (reply.state === undefined) throw error;
   const hint = 'The node is running. Try again later, or name another node of the cluster.';
-  throw new NotNow(error.message, { hint, cause: reply, loadedPercent: loadedPercentIn(info) });
+  throw new NotNow(error.text, { hint, cause: reply, loadedPercent: loadedPercentIn(info) });
 }

@@ -9,10 +9,17 @@ import { describeState, isAlone, knowsMembers, mayBeReplaced } from '../cluster/
 import type { ClusterNode, NodeView, Topology } from '../cluster/model/topology.ts';
 import { hasAddress, nameOfNode } from '../cluster/model/topology.ts';
 import { seedsOf } from '../cluster/remedies/remedy.ts';
-import { advice, commandLine, inMessage } from '../core/advice.ts';
+import {
+  type AdvisedCommand,
+  advice,
+  asAlternative,
+  asState,
+  type Hint,
+  type Remedy,
+  say,
+  type Text,
+} from '../core/advice.ts';
 import { TribError } from '../core/errors.ts';
-import type { Hint, HintPart } from '../core/hint.ts';
-import { asAlternative, asState } from '../core/hint.ts';
 import { askSuccessor } from './successor.ts';
 import { survey } from './survey.ts';
 
@@ -22,9 +29,9 @@ const adviceTimeoutMs = 2000;
 /** Describes how a command uses a node, so that a refusal can print a command line that works. */
 export interface NodeUse {
   /** Returns the same command for a member that is gone. It is absent if the command needs a live node. */
-  readonly forGone?: (id: string) => string;
+  readonly forGone?: (id: string) => AdvisedCommand;
   /** Has the steps to take instead, by ID, for members that are gone and that the command would refuse. */
-  readonly insteadFor?: ReadonlyMap<string, readonly string[]>;
+  readonly insteadFor?: ReadonlyMap<string, readonly Text[]>;
   /** These flags of `trib add-node` give a new node the role that the command needs. */
   readonly joinsWith?: readonly string[];
 }
@@ -50,8 +57,8 @@ function waysToMember(
 ): Hint {
   const seeds = seedsOf(topology);
   if (outsider !== undefined && knowsMembers(topology, outsider)) {
-    const remove = `To finish removing it: ${advice`trib del-node ${seeds} ${word} --if-exists`}`;
-    const rejoin = `To make it a member again: ${advice`trib fix ${seeds},${word}`}`;
+    const remove = say`To finish removing it: ${advice`trib del-node ${seeds} ${word} --if-exists`}`;
+    const rejoin = say`To make it a member again: ${advice`trib fix ${seeds},${word}`}`;
     return [
       asState('The node at this address knows the cluster, but the members have forgotten it.'),
       ...(forGone ? [remove, asAlternative(rejoin)] : [rejoin, asAlternative(remove)]),
@@ -71,7 +78,7 @@ function waysToMember(
     const aim = 'A dead node loses its address when a new server answers there. Name it by its ID:';
     const accepted = lost.filter(({ id }) => !insteadFor?.has(id));
     const ways = lost.map(({ id }) => insteadFor?.get(id)).filter((steps) => steps !== undefined);
-    const instead = ways.flatMap((steps, at): (string | HintPart)[] =>
+    const instead = ways.flatMap((steps, at): (Text | Remedy)[] =>
       at === 0 && accepted.length === 0 ? [...steps] : steps.map(asAlternative),
     );
     const why = asState('A dead master has lost its address, and the nodes do not show its shard.');
@@ -80,14 +87,14 @@ function waysToMember(
   if (outsider === undefined) return nearestHint(topology, word);
   const isNew = isAlone({ view: outsider });
   if (isNew && lost.length > 0 && !joinsWith?.length) {
-    const lineFor = (id: string): string => commandLine`trib replace-node ${seeds} ${id} ${word}`;
+    const lineFor = (id: string): AdvisedCommand => advice`trib replace-node ${seeds} ${id} ${word}`;
     return [
       ...known,
       ...forEachId('If it has come back empty, give it the place of its old ID:', lost, lineFor),
     ];
   }
   if (joinsWith === undefined || !isNew) return [...known, nearestHint(topology, word)];
-  return [...known, `To add it: ${advice`trib add-node ${word} ${seeds} ${joinsWith}`}`];
+  return [...known, say`To add it: ${advice`trib add-node ${word} ${seeds} ${joinsWith}`}`];
 }
 
 /**
@@ -97,11 +104,11 @@ function waysToMember(
 function forEachId(
   aim: string,
   lost: readonly ClusterNode[],
-  lineFor: (id: string) => string,
-): (string | HintPart)[] {
+  lineFor: (id: string) => AdvisedCommand,
+): (Text | Remedy)[] {
   return lost.map(({ id }, at) => {
-    const line = `  ${inMessage(lineFor(id))}`;
-    return at === 0 ? `${aim}\n${line}` : asAlternative(line);
+    const line = say`  ${lineFor(id)}`;
+    return at === 0 ? say`${aim}\n${line}` : asAlternative(line);
   });
 }
 
@@ -114,7 +121,7 @@ export async function planOrExplain<Result>(
   plan: (topology: Topology) => Result,
   { pool, topology }: { readonly pool: ClientPool; readonly topology: Topology },
   named: readonly string[],
-  lineFor?: (dead: ClusterNode, successor: string) => string,
+  lineFor?: (dead: ClusterNode, successor: string) => AdvisedCommand,
 ): Promise<Result> {
   try {
     return plan(topology);
@@ -124,7 +131,7 @@ export async function planOrExplain<Result>(
     if (dead !== undefined) {
       const successor = await askSuccessor(pool, topology, dead);
       const hint = waysPast(dead, successor, topology, lineFor && ((name) => lineFor(dead, name)));
-      throw new TribError(error.code, error.message, { ...error.asCause, hint });
+      throw new TribError(error.code, error.text, { ...error.asCause, hint });
     }
     const isUnlinked = ({ id, masterId = '', view }: ClusterNode): boolean =>
       view?.masterLinkUp === false && (named.includes(id) || named.includes(masterId));
@@ -148,20 +155,20 @@ function waysPast(
   dead: ClusterNode,
   successor: Successor,
   topology: Topology,
-  lineFor: ((successor: string) => string) | undefined,
+  lineFor: ((successor: string) => AdvisedCommand) | undefined,
 ): Hint {
-  const remedies = adviceAbout(topology, dead).filter(({ role }) => role !== 'state');
+  const remedies = adviceAbout(topology, dead).filter(({ isState }) => !isState);
   const absence = `${nameOfNode(dead)} ${describeState(topology, dead)}`;
   if (successor === 'none') return [asState(`${absence}, and had no slots.`), ...remedies];
   if (successor === 'unknown')
     return [
       asState(`${absence} and has no slots, so a replica may have replaced it.`),
       ...remedies,
-      asAlternative(`To see the present masters: ${advice`trib nodes ${seedsOf(topology)}`}`),
+      asAlternative(say`To see the present masters: ${advice`trib nodes ${seedsOf(topology)}`}`),
     ];
   const name = nameOfNode(successor);
   return [
     asState(`${absence}, and ${name} has replaced it as the master.`),
-    ...(lineFor ? [`Name ${name} instead: ${inMessage(lineFor(name))}`] : remedies),
+    ...(lineFor ? [say`Name ${name} instead: ${lineFor(name)}`] : remedies),
   ];
 }

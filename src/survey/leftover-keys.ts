@@ -6,12 +6,10 @@
 import { ifFailed } from '../client/command.ts';
 import type { NodeClient } from '../client/node-client.ts';
 import type { Peer } from '../client/peer.ts';
-import { advice } from '../core/advice.ts';
+import { advice, type Hint, say, withFlag } from '../core/advice.ts';
 import type { Clock } from '../core/clock.ts';
 import { sumOf } from '../core/collections.ts';
 import { counted } from '../core/counted.ts';
-import type { Hint } from '../core/hint.ts';
-import { withFlag } from '../core/hint.ts';
 import { poll } from '../core/poll.ts';
 import { nameSlots, SlotSet } from '../protocol/slots/slot-set.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
@@ -132,5 +130,5 @@ export function remedyForLeftovers({ node, isReplica }: LeftoverKeys): Hint {
   const fix = advice`trib fix ${formatAddress(node.address)} --search-multiple-owners`;
   return isReplica
     ? withFlag('Use --engine migrate.', '--engine migrate')
-    : `Move them to the owners of their slots first: ${fix}`;
+    : say`Move them to the owners of their slots first: ${fix}`;
 }

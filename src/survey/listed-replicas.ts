@@ -32,7 +32,7 @@ export async function withListedReplicas(
 
 function explainDenial(error: unknown): never {
   if (!(error instanceof TribError && lacksPermission(error.message))) throw error;
-  throw new SlotsDenied(error.code, error.message, {
+  throw new SlotsDenied(error.code, error.text, {
     cause: error,
     hint: 'Add to the ACL rules of the user: +cluster|slots',
   });

@@ -14,8 +14,8 @@ import {
   slotHolders,
   type Topology,
 } from '../cluster/model/topology.ts';
-import { describeRemedies, inspect, type Remedy, seedsOf } from '../cluster/remedies/remedy.ts';
-import { commandLine } from '../core/advice.ts';
+import { inspect, seedsOf } from '../cluster/remedies/remedy.ts';
+import { advice, type Remedy } from '../core/advice.ts';
 import { filterAsync } from '../core/collections.ts';
 import { formatRanges, listRanges } from '../protocol/slots/slot-set.ts';
 import { infoCalls, parseInfo } from '../protocol/text/info.ts';
@@ -88,9 +88,9 @@ function describe({ master, other }: Suspect, topology: Topology): Finding {
   const admit: Remedy = {
     action: 'run',
     text: 'Then add that server as its replica, which ends this report',
-    command: commandLine`trib add-node ${nameOfNode(other)} ${name} --replica --master-id ${name}`,
+    command: advice`trib add-node ${nameOfNode(other)} ${name} --replica --master-id ${name}`,
   };
-  const restore = commandLine`trib restore FILE ${seedsOf(topology)} --range ${slots}`;
+  const restore = advice`trib restore FILE ${seedsOf(topology)} --range ${slots}`;
   return withRemedies(finding('foreign-data', 'error', message, [master], master.slots), [
     inspect(
       'Restore these slots from a backup, or from the files of the former master. Copy those before it starts',
@@ -105,8 +105,8 @@ function describePair({ master, other }: Suspect, topology: Topology): Finding {
   const seeds = seedsOf(topology);
   const message = `${nameOfNode(master)} and ${nameOfNode(other)} were elected with copies of the same shard. One of them lacks the keys that its slots had until then.`;
   return withRemedies(finding('foreign-data', 'error', message, [master, other]), [
-    inspect('Count the keys in the slots of each', commandLine`trib keys ${seeds} --count --node NODE`),
-    inspect('Restore only those from a backup', commandLine`trib restore FILE ${seeds} --range SLOTS`),
+    inspect('Count the keys in the slots of each', advice`trib keys ${seeds} --count --node NODE`),
+    inspect('Restore only those from a backup', advice`trib restore FILE ${seeds} --range SLOTS`),
     ...endReport([master, other], topology),
   ]);
 }
@@ -118,13 +118,13 @@ function endReport(masters: readonly [ClusterNode, ...ClusterNode[]], topology: 
   const failover: Remedy = {
     action: 'run',
     text: 'Then fail over, which ends this report',
-    command: commandLine`trib failover ${seeds} ${replica === undefined ? 'NEW_HOST:PORT' : nameOfNode(replica)}`,
+    command: advice`trib failover ${seeds} ${replica === undefined ? 'NEW_HOST:PORT' : nameOfNode(replica)}`,
   };
   if (replica !== undefined) return [failover];
-  const add = commandLine`trib add-node NEW_HOST:PORT ${seeds} --replica --master-id ${nameOfNode(masters[0])}`;
+  const add = advice`trib add-node NEW_HOST:PORT ${seeds} --replica --master-id ${nameOfNode(masters[0])}`;
   return [inspect('Add a replica', add), { ...failover, action: 'inspect' }];
 }
 
 function withRemedies(found: Finding, remedies: readonly Remedy[]): Finding {
-  return { ...found, remedies, cure: describeRemedies(remedies) };
+  return { ...found, remedies, cure: remedies };
 }

@@ -6,9 +6,8 @@ import { nodesCalled } from '../cluster/model/node-names.ts';
 import type { NodeView } from '../cluster/model/topology.ts';
 import { type ClusterNode, nameOfNode, nodeById, type Topology } from '../cluster/model/topology.ts';
 import { seedsOf } from '../cluster/remedies/remedy.ts';
-import { advice } from '../core/advice.ts';
+import { advice, asAlternative, say } from '../core/advice.ts';
 import { TribError } from '../core/errors.ts';
-import { asAlternative } from '../core/hint.ts';
 import { type Address, parseAddress } from '../protocol/text/addresses.ts';
 import { ipsOf, SharedAddress } from './addresses.ts';
 import { findNodeAt } from './ask-node.ts';
@@ -101,7 +100,7 @@ export function addressTaken(word: string, former: ClusterNode, topology: Topolo
     reason: 'unfinished-run',
     unchanged: true,
     hint: [
-      `To finish that run: ${advice`trib resume ${seedsOf(topology)}`}`,
+      say`To finish that run: ${advice`trib resume ${seedsOf(topology)}`}`,
       asAlternative('If you mean the node that has the address now, name it by its ID.'),
     ],
   });

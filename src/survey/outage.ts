@@ -15,7 +15,7 @@ import {
   type Topology,
 } from '../cluster/model/topology.ts';
 import { hasKeysBeyond, unplacedCopies } from '../cluster/outages/copies.ts';
-import { advice } from '../core/advice.ts';
+import { advice, say } from '../core/advice.ts';
 import { messageOf, TribError } from '../core/errors.ts';
 import { keySlot, SLOT_COUNT } from '../protocol/slots/key-slot.ts';
 import { SlotSet } from '../protocol/slots/slot-set.ts';
@@ -90,7 +90,7 @@ export async function notClustered(client: NodeClient): Promise<NotClustered> {
       hint:
         hosts.length === 0
           ? 'Restart it with --cluster-enabled yes.'
-          : `Sentinels on ${hosts.join(', ')} watch it. Only check, nodes, watch, wait, failover and call work on such a group, through a Sentinel, usually on port 26379: ${advice`trib check ${hosts[0] ?? 'HOST'}:PORT`}`,
+          : say`Sentinels on ${hosts.join(', ')} watch it. Only check, nodes, watch, wait, failover and call work on such a group, through a Sentinel, usually on port 26379: ${advice`trib check ${hosts[0] ?? 'HOST'}:PORT`}`,
     },
   );
 }

@@ -1,10 +1,11 @@
 /** Finds out whether a node answers, is silent, or is gone from its address. */
+
 import { asFailure, ifFailed } from '../client/command.ts';
 import { isRefused } from '../client/dial.ts';
 import type { RequestOptions } from '../client/node-client.ts';
 import type { ClientPool } from '../client/pool.ts';
 import { OtherServer } from '../client/proof.ts';
-import { advice } from '../core/advice.ts';
+import { advice, say } from '../core/advice.ts';
 import { TribError } from '../core/errors.ts';
 import { type NodeRef, nameOfRef } from '../plan/plan.ts';
 import { fetchNodes } from './cluster-nodes.ts';
@@ -58,7 +59,9 @@ export async function refuseFailed(
   pool: ClientPool,
 ): Promise<void> {
   if ((await askFailedIds(members, pool)).has(node.id))
-    throw new TribError('failed', `${nameOfRef(node)} has failed.`, { hint: `See ${advice`trib check`}.` });
+    throw new TribError('failed', `${nameOfRef(node)} has failed.`, {
+      hint: say`See ${advice`trib check`}.`,
+    });
 }
 
 /** For a node that is gone: the error that names the server at its address, if there is one. */

@@ -2,9 +2,10 @@
  * Tells whether CONFIG REWRITE may write a file that does not load. No command shows where a line came from, so trib
  * cannot know more. Source: redis#14404, redis#11736.
  */
+
 import { ifFailed } from '../client/command.ts';
 import type { NodeClient } from '../client/node-client.ts';
-import { advice } from '../core/advice.ts';
+import { advice, say, type Text } from '../core/advice.ts';
 import { addedModules } from '../protocol/modules/loaded.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
 import { infoLoadedModules, parseInfo } from '../protocol/text/info.ts';
@@ -14,7 +15,7 @@ export interface RewriteRisk {
   /** Modules usually come from another file or the command line, and users seldom do. */
   readonly outcome: 'warning' | 'note';
   readonly message: string;
-  readonly remedy: string;
+  readonly remedy: Text;
 }
 
 /** Undefined also for a server that has no file or does not answer. */
@@ -32,6 +33,6 @@ export async function askRewriteRisk(client: NodeClient): Promise<RewriteRisk | 
   return {
     outcome: hasModules ? 'warning' : 'note',
     message: `If a node has ${directives.join(' or ')} lines in an included file or on its command line, CONFIG REWRITE repeats them in the main file, and the node does not start again.`,
-    remedy: `Before a restart, remove the repeated lines, and no others, from the main file of each node. To list the candidates on ${formatAddress(client.address)}: ${search}`,
+    remedy: say`Before a restart, remove the repeated lines, and no others, from the main file of each node. To list the candidates on ${formatAddress(client.address)}: ${search}`,
   };
 }

@@ -5,8 +5,8 @@ import { type Command, isBarred, type Reply, ReplyError, refusal } from '../clie
 import type { ClientPool } from '../client/pool.ts';
 import { type ClusterNode, nameOfNode } from '../cluster/model/topology.ts';
 import type { Setup, SetupPart } from '../cluster/settings/setup.ts';
+import { joinText, orWithFlag } from '../core/advice.ts';
 import { TribError } from '../core/errors.ts';
-import { orWithFlag } from '../core/hint.ts';
 import { refTo } from '../plan/plan.ts';
 import { parseAclList } from '../protocol/text/acl-rules.ts';
 import { byAddress } from '../protocol/text/addresses.ts';
@@ -127,7 +127,7 @@ export async function requireSetups(
   const skip = nodes.some(({ view }) => view === undefined)
     ? ' To change only the others now, add --skip-unreachable.'
     : '';
-  throw new TribError(isDenied ? 'auth' : 'unsafe', lines.join('\n'), {
+  throw new TribError(isDenied ? 'auth' : 'unsafe', joinText(lines), {
     unchanged: true,
     hint: skip === '' ? remedy : orWithFlag(remedy + skip, '--skip-unreachable'),
   });

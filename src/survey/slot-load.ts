@@ -4,7 +4,7 @@ import { type Command, ReplyError } from '../client/command.ts';
 import type { NodeClient } from '../client/node-client.ts';
 import type { ClientPool } from '../client/pool.ts';
 import { type ClusterNode, nameOfNode, slotHolders, type Topology } from '../cluster/model/topology.ts';
-import { advice } from '../core/advice.ts';
+import { advice, say } from '../core/advice.ts';
 import { type Clock, delay } from '../core/clock.ts';
 import { TribError } from '../core/errors.ts';
 import { SLOT_COUNT } from '../protocol/slots/key-slot.ts';
@@ -114,7 +114,7 @@ function withoutCounters(node: ClusterNode, needed: keyof SlotLoad, missing: NoC
       reason: 'incompatible',
       hint: hasBug(versionFrom(node.view), 'crashes-with-slot-stats')
         ? 'Upgrade to Valkey 8.0.3, 8.1.1 or newer first: with cluster-slot-stats-enabled, this release can crash when a replica is promoted.'
-        : `To enable the counters on all nodes: ${advice`trib config set ${name} cluster-slot-stats-enabled ${value}`}`,
+        : say`To enable the counters on all nodes: ${advice`trib config set ${name} cluster-slot-stats-enabled ${value}`}`,
     },
   );
 }

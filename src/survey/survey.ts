@@ -9,9 +9,9 @@ import { Discovery } from '../cluster/model/discovery.ts';
 import { knownAddresses, mergeViews } from '../cluster/model/merge.ts';
 import { isAlone } from '../cluster/model/node-state.ts';
 import { hasAddress, lineIn, type NodeView, type Silence, type Topology } from '../cluster/model/topology.ts';
+import { distinctAdvice, type Hint } from '../core/advice.ts';
 import { filterAsync } from '../core/collections.ts';
 import { messageOf, TribError } from '../core/errors.ts';
-import type { Hint } from '../core/hint.ts';
 import { shortId } from '../core/short-id.ts';
 import { refuseSameIds } from '../plan/same-ids.ts';
 import { type Address, formatAddress, sameAddress } from '../protocol/text/addresses.ts';
@@ -214,18 +214,17 @@ async function askSeeds(pool: ClientPool, seeds: readonly Address[], options: Op
   if (lone !== undefined) return lone;
   throw new TribError('connect', `No node answers. ${[...new Set(failures.map(messageOf))].join(' ')}`, {
     cause: failures.find((error) => error instanceof ConnectionBroke),
-    hint: failures.find((error) => error instanceof ProtectedMode)?.hint ?? adviceForAll(failures),
+    hint: failures.find((error) => error instanceof ProtectedMode)?.remedies ?? adviceForAll(failures),
   });
 }
 
 /** Returns the advice for each cause once. */
 function adviceForAll(failures: readonly unknown[]): Hint {
-  const parts = failures.filter(isTemporary).flatMap((error) => error.parts);
-  const distinct = [...new Map(parts.map((part) => [part.text, part])).values()];
+  const parts = failures.filter(isTemporary).flatMap((error) => error.remedies);
   const forRefused = 'Check that the nodes are running, and that the ports are their client ports.';
   return parts.length === 0
     ? forRefused
-    : distinct.map((part) => (part === addressQuestion ? forRefused : part));
+    : distinctAdvice(parts).map((part) => (part === addressQuestion ? forRefused : part));
 }
 
 async function askSeed(pool: ClientPool, seed: Address, options: Options): Promise<NodeView> {

@@ -1,9 +1,9 @@
 /** Decides whether a sync may write to its target, as far as that needs no comparison of keys. Changes nothing. */
 
 import { isLocked, lockSettings } from '../cluster/settings/write-lock.ts';
+import { asAlternative, orWithFlag, withFlag } from '../core/advice.ts';
 import { filterAsync } from '../core/collections.ts';
 import { TribError } from '../core/errors.ts';
-import { asAlternative, orWithFlag, withFlag } from '../core/hint.ts';
 import type { SyncKeys } from '../plan/steps/sync-keys.ts';
 import { runIdOf } from '../protocol/text/history.ts';
 import { askSettings } from '../survey/ask-settings.ts';

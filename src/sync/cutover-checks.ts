@@ -3,6 +3,7 @@
  * hours. Changes nothing.
  */
 
+import { joinText } from '../core/advice.ts';
 import { counted } from '../core/counted.ts';
 import { roughly } from '../core/duration.ts';
 import { TribError } from '../core/errors.ts';
@@ -127,7 +128,7 @@ export async function refuseEarlyExpiry(ends: Ends, names: readonly KeyName[]): 
   const heading = `The clock of the target is ${roughly(aheadMs)} ahead of that of the source, so keys that are alive would be missing, among them:`;
   throw new TribError(
     'unsafe',
-    [heading, ...keyLines(missing.slice(0, maxExamples).map(nameOfKey))].join('\n'),
+    joinText([heading, ...keyLines(missing.slice(0, maxExamples).map(nameOfKey))]),
     {
       reason: 'data-at-risk',
       hint: 'Set the clocks of both sides right, then run the command again.',

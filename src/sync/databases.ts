@@ -1,7 +1,6 @@
 /** Compares the databases that syncs read and write with each other, and with those that have keys. Pure. */
 
-import type { Hint } from '../core/hint.ts';
-import { asAlternative, partsOf } from '../core/hint.ts';
+import { asAlternative, type Hint, remediesOf } from '../core/advice.ts';
 import type { Selection } from '../core/selection.ts';
 import { normalSelection } from '../core/selection.ts';
 import { nameDatabases, withOtherLine } from '../transfer/live/other-line.ts';
@@ -108,6 +107,6 @@ export function sparingOthers(
   return [
     withOtherLine({ aim, fromDb: first, toDb: first, keepsConsent: false }),
     ...(further.length === 0 ? [] : [`Do the same for ${nameDatabases(further)}.`]),
-    ...partsOf(remedy).map((part) => (part.role === 'step' ? asAlternative(part) : part)),
+    ...remediesOf(remedy).map((part) => (part.isState ? part : asAlternative(part))),
   ];
 }

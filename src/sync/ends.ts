@@ -1,6 +1,7 @@
 /** Connects to the source and the target of a sync or a comparison. */
 
 import type { Context } from '../context/context.ts';
+import { say } from '../core/advice.ts';
 import { TribError } from '../core/errors.ts';
 import type { Selection } from '../core/selection.ts';
 import { type Address, formatAddress } from '../protocol/text/addresses.ts';
@@ -45,14 +46,14 @@ export function openSource(
   const pool = forReading(poolOfSource(context.pool, context));
   return openDataSet(source, context, pool, fromMaster, fromDb).catch((cause: unknown) => {
     if (!(cause instanceof TribError) || cause.hint === undefined) throw cause;
-    const hint = hintForSource(cause.hint);
+    const hint = hintForSource(cause);
     const lacksProxy =
       cause.code === 'connect' &&
       context.pool.options.proxy &&
       !pool.options.proxy &&
       !(cause instanceof NeedsRoute || cause instanceof OnlyBalancer);
     const more = lacksProxy ? ' To reach the source through a proxy too, add --from-proxy.' : '';
-    throw new TribError(cause.code, cause.message, { hint: hint + more, cause });
+    throw new TribError(cause.code, cause.text, { hint: say`${hint}${more}`, cause });
   });
 }
 

@@ -3,8 +3,8 @@
 import { createHash } from 'node:crypto';
 import { NotNow, ReplyError, withoutArguments } from '../client/command.ts';
 import type { Peer } from '../client/peer.ts';
+import { withFlag } from '../core/advice.ts';
 import { TribError } from '../core/errors.ts';
-import { withFlag } from '../core/hint.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
 import { librariesOf } from '../survey/libraries.ts';
 import type { DataSet } from '../transfer/live/data-set.ts';
@@ -25,7 +25,7 @@ export interface LibraryDifference {
 export function librariesOn({ shards, pool }: DataSet): Promise<Libraries[]> {
   return Promise.all(shards.map((shard) => librariesOf(pool.at(shard)))).catch((cause: unknown) => {
     if (!(cause instanceof TribError) || cause.code !== 'auth') throw cause;
-    throw new TribError('auth', cause.message, {
+    throw new TribError('auth', cause.text, {
       hint: withFlag('To leave functions out, add --no-functions.', '--no-functions'),
       cause,
     });

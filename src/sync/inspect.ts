@@ -2,10 +2,10 @@
 
 import type { Context } from '../context/context.ts';
 import { warning } from '../context/events.ts';
+import { asState, type Hint, joinText, orWithFlag, say } from '../core/advice.ts';
 import { groupBy } from '../core/collections.ts';
 import { counted } from '../core/counted.ts';
 import { TribError } from '../core/errors.ts';
-import { asState, type Hint, orWithFlag } from '../core/hint.ts';
 import { withoutFullStop } from '../core/sentence.ts';
 import type { SyncKeys } from '../plan/steps/sync-keys.ts';
 import { retryOn } from '../transfer/live/retry-unavailable.ts';
@@ -15,7 +15,7 @@ import type { Checkpoint, EarlierRun } from './checkpoint.ts';
 import { sparingOthers } from './databases.ts';
 import type { Ends } from './ends.ts';
 import { type Compared, Comparison } from './proof/comparison.ts';
-import { Losses, replaceHint } from './proof/losses.ts';
+import { Losses, replaceAdvice } from './proof/losses.ts';
 import { findSourceLoss, movedMarks, type SourceLoss, sourceLossHint } from './proof/source-loss.ts';
 import { Witness } from './proof/witness.ts';
 
@@ -59,13 +59,13 @@ export async function inspect(inspection: Inspection, context: Context): Promise
   const objection = context.allowDataLoss ? undefined : objectionTo(keys, isContinued, checkpoint);
   // The feeds of a sync that continues look for these themselves.
   const ofSource = isContinued ? [] : await sourceLosses(witnesses, losses, inspection, context);
-  const lost = ofSource.map(({ losses: its, cause }) => its.refusal(cause, '').message);
+  const lost = ofSource.map(({ losses: its, cause }) => its.refusal(cause, '').text);
   if (!hasOnlyCopies && !request.replaceTarget) {
     const heading = hasLedger ? losses.cause : headingOf(losses, keys.unknown, inspection);
     const { scope, source } = inspection.ends;
     const remedy = hintOf(inspection, objection, lost.length > 0);
     const hint = sparingOthers(remedy, scope.selection, losses.databases, source.databases);
-    throw losses.refusal([...lost, heading].join('\n'), hint, { unchanged: true });
+    throw losses.refusal(joinText([...lost, heading]), hint, { unchanged: true });
   }
   if (!isContinued && !request.startOver)
     await refuseUnrecordedCutover(inspection.ends, admission, checkpoint);
@@ -79,12 +79,12 @@ export async function inspect(inspection: Inspection, context: Context): Promise
       { unchanged: true },
     );
   if (lost.length > 0 && !request.replaceTarget && !context.allowDataLoss)
-    throw new TribError('unsafe', lost.join('\n'), {
+    throw new TribError('unsafe', joinText(lost), {
       reason: 'data-at-risk',
       unchanged: true,
       hint: sourceLossHint,
     });
-  for (const { losses: its, cause } of ofSource) context.emit(warning(`${cause} ${its.warning}`));
+  for (const { losses: its, cause } of ofSource) context.emit(warning(say`${cause} ${its.warning}`));
   if (!losses.isEmpty) context.emit(warning(losses.warning));
   return isContinued;
 }
@@ -223,7 +223,7 @@ function hintOf(
 ): Hint {
   const remedy =
     admission.saved !== undefined || checkpoint.cutovers.length > 0
-      ? replaceHint.text
+      ? replaceAdvice
       : 'To keep these keys, leave them out with --match or --exclude. To give up the data of the target, add --replace-target.';
   const flags = objection === undefined ? remedy : `${withoutFullStop(remedy)} and --allow-data-loss.`;
   const direction =
@@ -231,7 +231,10 @@ function hintOf(
       ? 'Check the direction: the last sync went the other way, and ended without a cutover. '
       : '';
   return [
-    orWithFlag(direction + flags, `--replace-target${objection === undefined ? '' : ' --allow-data-loss'}`),
+    orWithFlag(
+      say`${direction}${flags}`,
+      `--replace-target${objection === undefined ? '' : ' --allow-data-loss'}`,
+    ),
     ...(objection === undefined ? [] : [asState(objection)]),
     ...(hasSourceLost ? ['That also gives up the copies of what the source may have lost.'] : []),
   ];

@@ -1,9 +1,8 @@
 /** Remembers the keys and function libraries that the target cannot hold, until they change. Pure. */
 
+import { joinText, type Remedy, withFlag } from '../core/advice.ts';
 import { counted } from '../core/counted.ts';
 import { TribError } from '../core/errors.ts';
-import type { HintPart } from '../core/hint.ts';
-import { withFlag } from '../core/hint.ts';
 import { keyLines } from '../transfer/keys-differ.ts';
 import { idOfKey, nameOfKey } from '../transfer/live/scope.ts';
 import type { KeyName } from '../transfer/write/entries.ts';
@@ -47,7 +46,7 @@ export class Obstacles {
   refuse(): void {
     const keys = [...this.#keys.values()];
     const lines = [...this.ofFunctions];
-    const hints: (string | HintPart)[] =
+    const hints: (string | Remedy)[] =
       lines.length > 0 ? [withFlag('To leave functions out, add --no-functions.', '--no-functions')] : [];
     if (keys.length > 0) {
       const count = keys.length > maxKeys ? `more than ${maxKeys} keys` : counted(keys.length, 'key');
@@ -59,6 +58,6 @@ export class Obstacles {
     for (const reason of new Set(keys.map((key) => key.reason)))
       lines.push(`  ${reason}:`, ...keyLines(keys.filter((key) => key.reason === reason).map(nameOfKey)));
     if (lines.length > 0)
-      throw new TribError('unsafe', lines.join('\n'), { reason: 'incompatible', hint: hints });
+      throw new TribError('unsafe', joinText(lines), { reason: 'incompatible', hint: hints });
   }
 }

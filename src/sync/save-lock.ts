@@ -24,8 +24,8 @@ export async function saveLock(clients: readonly NodeClient[], context: Context)
     const names = clients.flatMap(({ address }, at) =>
       reasons[at] === reason ? formatAddress(address) : [],
     );
-    const say = reason === noFile ? note : warning;
-    context.emit(say(`${shortList(names.sort())} will accept writes again after a restart. ${reason}`));
+    const eventOf = reason === noFile ? note : warning;
+    context.emit(eventOf(`${shortList(names.sort())} will accept writes again after a restart. ${reason}`));
   }
 }
 

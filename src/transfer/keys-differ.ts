@@ -2,6 +2,7 @@
  * Reports keys for which two nodes have different values, so that nothing was overwritten, and formats lists of keys
  * for messages.
  */
+import { distinctAdvice, type Hint, joinText, type Text } from '../core/advice.ts';
 import { TribError } from '../core/errors.ts';
 import { escapeKey } from '../core/escape.ts';
 import { type Address, formatAddress } from '../protocol/text/addresses.ts';
@@ -24,7 +25,7 @@ export class KeysDiffer extends TribError {
   /** False if the copies on the target may be the ones to keep. */
   readonly mayReplace: boolean;
 
-  constructor(message: string, found: readonly DifferingKeys[], hint: string, mayReplace = true) {
+  constructor(message: Text, found: readonly DifferingKeys[], hint: Hint, mayReplace = true) {
     super('unsafe', message, { reason: 'keys-differ', hint });
     this.found = found;
     this.mayReplace = mayReplace;
@@ -33,9 +34,9 @@ export class KeysDiffer extends TribError {
   /** Combines the errors of several steps. */
   static together(errors: readonly KeysDiffer[]): KeysDiffer {
     return new KeysDiffer(
-      errors.map(({ message }) => message).join('\n'),
+      joinText(errors.map(({ text }) => text)),
       errors.flatMap(({ found }) => found),
-      [...new Set(errors.map(({ hint }) => hint))].join('\n'),
+      distinctAdvice(errors.map(({ remedies }) => remedies)).flat(),
       errors.every(({ mayReplace }) => mayReplace),
     );
   }
@@ -46,18 +47,18 @@ export function differOnTwoNodes(
   source: Address,
   target: Address,
   found: readonly DifferingKeys[],
-  hint: string,
+  hint: Text,
   mayReplace = true,
 ): KeysDiffer {
   const names = keysOfSlots(found);
   return new KeysDiffer(
-    [
+    joinText([
       `*** Found ${names.length} key(s) in both source node and target node having different values.`,
       `    Source node: ${formatAddress(source)}`,
       `    Target node: ${formatAddress(target)}`,
       '    Keys(s):',
       ...keyLines(names),
-    ].join('\n'),
+    ]),
     found,
     hint,
     mayReplace,

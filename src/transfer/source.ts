@@ -4,7 +4,7 @@ import type { NodeClient } from '../client/node-client.ts';
 import type { Peer } from '../client/peer.ts';
 import { ClientPool } from '../client/pool.ts';
 import type { StepContext } from '../context/context.ts';
-import { advice } from '../core/advice.ts';
+import { advice, hintText, mapWords, say, type Text } from '../core/advice.ts';
 import { TribError } from '../core/errors.ts';
 import type { Selection } from '../core/selection.ts';
 import { type Address, formatAddress } from '../protocol/text/addresses.ts';
@@ -80,24 +80,26 @@ export function askSourceInfo(pool: ClientPool, source: Peer): Promise<InfoField
   return pool.at(source).info().catch(withPasswordHint);
 }
 
-/** The hints of a connection name the flags of the cluster. */
-export function hintForSource(hint: string): string {
-  return hint
-    .replaceAll('REDISCLI_AUTH', 'TRIB_FROM_AUTH')
-    .replace(' or --cacertdir', '')
-    .replace('--no-verify-name', '--no-from-verify-name')
-    .replaceAll(/--(?=(?:pass|user|tls|cacert|cert|key|sni|verify-name|insecure|proxy)\b)/g, '--from-');
+/** Returns the hint of a failed connection with the flags of the source in place of those of the cluster. */
+export function hintForSource({ remedies }: TribError): Text {
+  return mapWords(hintText(remedies), (words) =>
+    words
+      .replaceAll('REDISCLI_AUTH', 'TRIB_FROM_AUTH')
+      .replace(' or --cacertdir', '')
+      .replace('--no-verify-name', '--no-from-verify-name')
+      .replaceAll(/--(?=(?:pass|user|tls|cacert|cert|key|sni|verify-name|insecure|proxy)\b)/g, '--from-'),
+  );
 }
 
 function withPasswordHint(error: unknown): never {
   if (!(error instanceof TribError)) throw error;
   if (error.reason === 'wrong-password')
-    throw new TribError('auth', error.message, {
-      hint: error.hint && hintForSource(error.hint),
+    throw new TribError('auth', error.text, {
+      hint: hintForSource(error),
       cause: error,
     });
   if (error.reason !== 'password-missing') throw error;
-  throw new TribError('auth', error.message, {
+  throw new TribError('auth', error.text, {
     cause: error,
     hint: 'Set the password of the source with --from-pass, --from-askpass or TRIB_FROM_AUTH. If it belongs to an ACL user, add --from-user.',
   });
@@ -116,6 +118,6 @@ export async function newerSource(
   const chosen = fromDb === undefined ? [] : ['--from-db', String(fromDb)];
   return new TribError('unsafe', `${from} writes keys in a format that ${to} cannot read.`, {
     reason: 'incompatible',
-    hint: `Run SAVE on the source, copy its RDB file to a folder, then run: ${advice`trib restore FOLDER ${cluster} ${chosen}`}`,
+    hint: say`Run SAVE on the source, copy its RDB file to a folder, then run: ${advice`trib restore FOLDER ${cluster} ${chosen}`}`,
   });
 }

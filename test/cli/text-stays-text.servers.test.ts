@@ -1,11 +1,11 @@
 /** Puts quotes, spaces, substitutions and escapes into the text that trib repeats, and has real shells read its advice. */
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { commandWithAccess, messageWithAccess, withAccess } from '../../src/cli/access/advised-access.ts';
+import { lineWithAccess, textWithAccess } from '../../src/cli/access/advised-access.ts';
 import { paintFor, plainPaint, printable, signsFor } from '../../src/cli/views/style.ts';
 import { notice } from '../../src/cli/views/terminal/text.ts';
 import { redisCli } from '../../src/cluster/remedies/remedy.ts';
-import { advice, commandLine } from '../../src/core/advice.ts';
+import { advice, say } from '../../src/core/advice.ts';
 import { moveCount } from '../helpers/programs/reshards.ts';
 import { outputOf, trib } from '../helpers/programs/run.ts';
 import { startCluster } from '../helpers/servers/clusters.ts';
@@ -57,12 +57,12 @@ describe(`odd text (seed ${seed})`, async () => {
       const cases = samples.flatMap(({ path, host, user, zone, key }): [string, string[]][] => {
         const sides = { cluster: { addresses: ['a:1'], settings: { user, tls: true, cacert: path } } };
         const flags = ['--user', user, '--tls', '--cacert', path];
-        const message = messageWithAccess(
-          `Zone ${zone} is down: ${advice`trib failover ${host}:1 --away-from ${zone}`}.`,
+        const message = textWithAccess(
+          say`Zone ${zone} is down: ${advice`trib failover ${host}:1 --away-from ${zone}`}.`,
           sides,
         );
         const onTerminal = printable(notice('error', message, style).at(-1) ?? '');
-        const remedy = withAccess({ command: commandLine`trib restore ${path}` }, sides);
+        const remedy = { command: lineWithAccess(advice`trib restore ${path}`, sides) };
         return [
           [
             onTerminal.slice(onTerminal.lastIndexOf('trib failover ')),
@@ -70,7 +70,7 @@ describe(`odd text (seed ${seed})`, async () => {
           ],
           [JSON.parse(JSON.stringify(remedy)).command, ['trib', 'restore', path, 'a:1', ...flags]],
           [
-            commandWithAccess(redisCli({ address: { host, port: 1 } }, 'del', key), sides),
+            lineWithAccess(redisCli({ address: { host, port: 1 } }, 'del', key), sides),
             ['redis-cli', '-h', host, '-p', '1', ...flags, 'del', key],
           ],
         ];

@@ -44,7 +44,7 @@ it('protected mode does not pass', () => {
 it('a refused connection doubts the address, also inside another error', async () => {
   const error = new TribError('connect', 'No node answers.', (await failureWith({})).asCause);
   expect(error).toMatchObject({ reason: 'connection-refused', node });
-  expect(error.parts.map(doubtsAddress)).toEqual([true]);
+  expect(error.remedies.map(doubtsAddress)).toEqual([true]);
 });
 
 it('a proxy that refuses says nothing about the node', async () => {

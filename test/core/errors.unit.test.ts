@@ -1,7 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { advice } from '../../src/core/advice.ts';
+import { advice, asAlternative, type Hint, say } from '../../src/core/advice.ts';
 import { TribError } from '../../src/core/errors.ts';
-import { asAlternative, type Hint } from '../../src/core/hint.ts';
 
 const nextOf = (hint: Hint) => new TribError('failed', 'It failed.', { hint }).next;
 
@@ -9,8 +8,8 @@ describe('next of an error', () => {
   it('has unquoted words, and marks placeholders, alternatives and what gives up data', () => {
     expect(
       nextOf([
-        `Restore: ${advice`trib restore FILE HOST:PORT --match ${'a b'}`}`,
-        asAlternative(`Or: ${advice`redis-cli -p 1 flushall`}`),
+        say`Restore: ${advice`trib restore FILE HOST:PORT --match ${'a b'}`}`,
+        asAlternative(say`Or: ${advice`redis-cli -p 1 flushall`}`),
       ]),
     ).toEqual([
       {
@@ -38,7 +37,11 @@ describe('next of an error', () => {
 
   it('hands a pipe to a shell', () => {
     const line = "sh -c 'pass show' | redis-cli --askpass save";
-    expect(nextOf(`\`${line}\``)[0]?.command).toEqual(['sh', '-c', line]);
+    expect(nextOf({ ...advice`redis-cli --askpass save`, passwordFrom: 'pass show' })[0]?.command).toEqual([
+      'sh',
+      '-c',
+      line,
+    ]);
   });
 });
 

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import type { Finding } from '../../src/cluster/findings/finding.ts';
 import { doubtWarning, restartNote, type TribEvent, warning } from '../../src/context/events.ts';
+import { asState } from '../../src/core/advice.ts';
 import { TribError } from '../../src/core/errors.ts';
-import { asState } from '../../src/core/hint.ts';
 import { withLosses } from '../../src/engine/account/with-losses.ts';
 import { Observed } from '../../src/engine/outcome/observed.ts';
 import type { Step } from '../../src/plan/plan.ts';
@@ -64,11 +64,11 @@ describe('the error of a plan', () => {
 
   it('has the reason of a loss, and each hint once', () => {
     const errors = ['Restore 1-20', 'Restore 1-2'].map((hint) => new TribError('failed', 'Lost.', { hint }));
-    const { reason, node, parts } = withLosses(stop, { errors, reason: 'keys-lost' }) as TribError;
-    expect([reason, node, parts]).toEqual([
+    const { reason, node, remedies } = withLosses(stop, { errors, reason: 'keys-lost' }) as TribError;
+    expect([reason, node, remedies]).toEqual([
       'keys-lost',
       'a:1',
-      [...stop.parts, { text: 'Restore 1-2', role: 'step' }],
+      [...stop.remedies, { text: 'Restore 1-2' }],
     ]);
   });
 

@@ -12,7 +12,7 @@ import { Config } from '@oclif/core/config';
 import { boolean } from '@oclif/core/flags';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { Document } from 'yaml';
-import { commandWithAccess } from '../../src/cli/access/advised-access.ts';
+import { lineWithAccess } from '../../src/cli/access/advised-access.ts';
 import * as passCommand from '../../src/cli/access/pass-command.ts';
 import * as authorities from '../../src/cli/access/system-authorities.ts';
 import * as planStore from '../../src/cli/files/plan-store.ts';
@@ -23,6 +23,7 @@ import * as askPassword from '../../src/cli/questions/ask-password.ts';
 import { SavedPlans } from '../../src/cli/runs/saved-plans.ts';
 import * as sessions from '../../src/cli/session.ts';
 import * as tls from '../../src/client/tls.ts';
+import { advice } from '../../src/core/advice.ts';
 import { TribError } from '../../src/core/errors.ts';
 import * as down from '../../src/local/down.ts';
 import * as status from '../../src/local/status.ts';
@@ -180,7 +181,14 @@ beforeAll(async () => {
   vi.spyOn(sessions, 'processSession').mockImplementation((output, access) => {
     record.push(output);
     const write = (): number => record.push('output');
-    return { ...processSession(output, access), canAsk: true, write, writeError: write };
+    return {
+      ...processSession(output, access),
+      canAsk: true,
+      write,
+      writeError: write,
+      print: write,
+      printError: write,
+    };
   });
   config = await Config.load(await commandOptions(join(src, '..')));
 });
@@ -262,7 +270,7 @@ describe('flags of commands', () => {
   it('include --separate-volumes exactly where advice carries it on', async () => {
     const cluster = { addresses: ['a:1'], settings: { 'separate-volumes': true } };
     const carries = (name: string): boolean =>
-      commandWithAccess(`trib ${name}`, { cluster }).includes('--separate-volumes');
+      lineWithAccess(advice`trib ${name.split(' ')}`, { cluster }).includes('--separate-volumes');
     for (const [name, load] of Object.entries(commands).filter(([name]) => name !== 'profile')) {
       const { flags = {} } = await load();
       expect.soft(carries(name === 'config' ? 'config set' : name), name).toBe('separate-volumes' in flags);

@@ -30,7 +30,7 @@ const orders = [
 /** Folders without I/O, which must not import these modules of Node. */
 const pureFolders = ['protocol', 'cluster', 'sentinel', 'plan'];
 const pureFiles =
-  /\/(?:operations|move)\/[^/]+\/plan[^/]*$|\/move\/(?:protocol|journal\/(?:records|state)|verdict\/(?:assess|doubts|judge-batches|key-fates|observation|undone-elections|verdict|words))\.ts$/;
+  /\/(?:operations|move)\/[^/]+\/plan[^/]*$|\/move\/(?:protocol|journal\/(?:records|state|stored-advice)|verdict\/(?:assess|doubts|judge-batches|key-fates|observation|undone-elections|verdict|words))\.ts$/;
 const ioModules =
   /^(?:node:)?(?:net|tls|fs|fs\/promises|child_process|http|https|dns|dgram|worker_threads|readline)$/;
 

@@ -15,21 +15,10 @@ const exceptions: readonly (readonly [file: string, code: string, why: string])[
   ['cli/usage/usage-error.ts', 'Parsing --', 'an error of oclif'],
   ['cli/usage/usage-error.ts', 'wrongChoice', 'an error of oclif'],
   ['steps/setup/all-or-none.ts', '{64}', 'hashes of passwords in an error reply'],
-  [
-    'move/journal/records.ts',
-    'v.transform',
-    'the mark that older journals have before a message; it decides nothing',
-  ],
   ['cli/usage/usage-error.ts', "'Unexpected argument'", 'an error of oclif'],
   ['cli/usage/usage-error.ts', 'stripVTControlCharacters', 'errors of oclif'],
-  ['operations/watch/problems.ts', 'advicePattern', 'the commands of the advice tag, to highlight them'],
   ['cli/access/missing-host.ts', 'named', 'an address, to quote it as it was typed'],
   ['core/schema.ts', '', 'errors of JSON.parse'],
-  [
-    'transfer/source.ts',
-    'return hint',
-    'the names of flags, which a source has with --from-; it decides nothing',
-  ],
 ];
 
 /** The node is a server: its texts are those of Redis. */
@@ -48,7 +37,7 @@ function readersIn(code: string): string[] {
     'g',
   );
   const names = [fields, ...Array.from(code.matchAll(renamed), ([, one, other]) => one ?? other)].join('|');
-  const sentence = String.raw`\b(?:(?:${names})\b|(?:messageOf|hintText|describeRemedy)\((?:[^()]|\([^()]*\))*\))`;
+  const sentence = String.raw`\b(?:(?:${names})\b|(?:messageOf|rendered|commandLine)\((?:[^()]|\([^()]*\))*\))`;
   // A `reason` may be one of a list, and so may be compared.
   const text = String.raw`(?:${sentence}|\breason\b)`;
   const call = String.raw`(?:\s*\??\.(?:trim|to\w+Case)\(\))*\s*\??\.(?:${methods})\(`;

@@ -3,6 +3,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { warningIfAccepted } from '../../src/context/events.ts';
+import { TribError } from '../../src/core/errors.ts';
 import { unavoidableRisks } from '../../src/core/unavoidable.ts';
 
 const root = join(import.meta.dirname, '../..');
@@ -58,7 +59,7 @@ it('that search sees a message in a constant', () => {
 });
 
 it('a risk that no flag has accepted is an error', () => {
-  const risk = new Error('Keys can be lost.');
+  const risk = new TribError('unsafe', 'Keys can be lost.');
   expect(() => warningIfAccepted(undefined, risk)).toThrow(risk);
   expect(warningIfAccepted(true, risk)).toMatchObject({ severity: 'warning', message: risk.message });
 });

@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest';
+import { rendered } from '../../src/core/render.ts';
 import { Journal } from '../../src/move/journal/journal.ts';
 import type { MoveAttempt } from '../../src/move/journal/records.ts';
 import { assess } from '../../src/move/verdict/assess.ts';
@@ -23,7 +24,7 @@ const messagesOf = (verdict: KeyFates): string[] =>
     oldCopies: 0,
     mayReturnWithKeys: false,
     holder: undefined,
-  }).verdicts.map((one) => inWords(one).message);
+  }).verdicts.map((one) => rendered(inWords(one).message));
 
 it('says that no key is missing only if none was lost', () => {
   const verdict = new KeyFates();

@@ -4,6 +4,7 @@ import { describe, expect, it } from 'vitest';
 import type { Session } from '../../src/cli/session.ts';
 import { ReplyError } from '../../src/client/command.ts';
 import type { NodeClient } from '../../src/client/node-client.ts';
+import { rendered } from '../../src/core/render.ts';
 import { groupsOf, sharesOf, withoutOwn } from '../../src/operations/clients/groups.ts';
 import { clientsLines } from '../../src/operations/clients/lines.ts';
 import { stuckReaders } from '../../src/operations/clients/stuck.ts';
@@ -91,6 +92,7 @@ describe('clients', () => {
     );
     const named = (info: string) =>
       stuckReaders(listed, { address: { host: 'a', port: 1 } }, parseInfo(info))
+        .map(rendered)
         .join()
         .match(/(?<=kill id )\d/g);
     expect(named('redis_version:8.6.0')).toEqual(['5']);

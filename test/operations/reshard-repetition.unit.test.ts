@@ -6,6 +6,7 @@ import { describe, expect, it } from 'vitest';
 import type { RepeatableLine } from '../../src/cli/runs/repetition.ts';
 import { answerTo, refuseFileAfterLoss } from '../../src/cli/runs/repetition.ts';
 import { SavedPlans } from '../../src/cli/runs/saved-plans.ts';
+import { rendered } from '../../src/core/render.ts';
 import { planReshard } from '../../src/operations/reshard/plan.ts';
 import { planRange } from '../../src/operations/reshard/plan-range.ts';
 import { isSameRequest } from '../../src/operations/reshard/same-request.ts';
@@ -149,7 +150,8 @@ describe('A repeated command', () => {
 
   it('keeps an old reshard for resume, and warns only if that is unfinished', async () => {
     const { answer } = saved(reshard, 30);
-    expect(await answer({ isCumulative: true })).toEqual({
+    const answered = await answer({ isCumulative: true });
+    expect({ ...answered, warning: rendered(Reflect.get(answered, 'warning')) }).toEqual({
       is: 'first-run',
       warning: expect.stringContaining('trib resume 127.0.0.1:7001'),
     });

@@ -1,10 +1,10 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { advicePattern } from '../../src/core/advice.ts';
 import type { TribError } from '../../src/core/errors.ts';
 import { startCluster, type TestCluster } from '../../src/testing/index.ts';
 import { NewerServer } from '../helpers/fakes/newer-server.ts';
+import { advicePattern } from '../helpers/programs/printed-commands.ts';
 import { trib } from '../helpers/programs/run.ts';
 import { startProgram } from '../helpers/programs/running-program.ts';
 import { needs, on, programOf } from '../helpers/servers/engines.ts';

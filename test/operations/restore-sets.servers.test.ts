@@ -13,6 +13,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import type { TribEvent } from '../../src/context/events.ts';
 import { type Clock, systemClock } from '../../src/core/clock.ts';
+import { rendered } from '../../src/core/render.ts';
 import { backup } from '../../src/operations/backup/run.ts';
 import { type RestoreOptions, restore } from '../../src/operations/restore/run.ts';
 import { type VerifyOptions, verify } from '../../src/operations/verify/run.ts';
@@ -46,7 +47,7 @@ async function contents(): Promise<Record<string, unknown>> {
 async function outcomeOf(operation: AsyncIterable<TribEvent>) {
   const events = await eventsOf(operation);
   return {
-    warnings: events.flatMap((event) => (event.type === 'note' ? [event.message] : [])).join('\n'),
+    warnings: events.flatMap((event) => (event.type === 'note' ? [rendered(event.message)] : [])).join('\n'),
     result: events.find(({ type }) => ['keys-settled', 'verified', 'backup-made'].includes(type)),
   };
 }
@@ -217,7 +218,7 @@ describe('A backup of trib', () => {
     const notes: string[] = [];
     for await (const event of backup({ seeds: cluster.addresses, dir, partial: true })) {
       if (event.type === 'checked') await (await cluster.openSlot('a', other)).finish();
-      if (event.type === 'note') notes.push(event.message);
+      if (event.type === 'note') notes.push(rendered(event.message));
     }
     await (await cluster.openSlot('a', owner)).finish();
     expect(notes).toEqual(['Slots changed owners during the backup, so keys may be missing.']);

@@ -4,6 +4,7 @@ import { cpSync, mkdtempSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, expect } from 'vitest';
 import type { TribError } from '../../src/core/errors.ts';
+import { rendered } from '../../src/core/render.ts';
 import { restore } from '../../src/operations/restore/run.ts';
 import { startCluster, type TestCluster } from '../../src/testing/index.ts';
 import { tempDir } from '../helpers/data/temp-dirs.ts';
@@ -21,7 +22,7 @@ export const values = () => Promise.all(['a', 'b'].map((key) => cluster.masterOf
 export async function restoreFrom(dir: string): Promise<string> {
   let notes = '';
   for await (const event of restore({ seeds: cluster.addresses, dir }))
-    if (event.type === 'note') notes += event.message;
+    if (event.type === 'note') notes += rendered(event.message);
   return notes;
 }
 

@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { Topology } from '../../src/cluster/model/topology.ts';
 import { seededRandom } from '../../src/core/random.ts';
+import { rendered } from '../../src/core/render.ts';
 import { planCreate } from '../../src/operations/create/plan.ts';
 import { planReshard } from '../../src/operations/reshard/plan.ts';
 import { whyStale } from '../../src/plan/assess.ts';
@@ -93,6 +94,6 @@ describe('A resumed creation', () => {
     );
     expect(whyStale(create, spoil(4, { replicaOf: 2 }))[0]).toContain('is a replica of another master now');
     const full = topologyOf(fresh.map((member) => viewOf(member.number, [member], { keyCount: 1 })));
-    expect(whyStale(create, full).join()).toContain('127.0.0.1:7004 contains 1 key now');
+    expect(whyStale(create, full).map(rendered).join()).toContain('127.0.0.1:7004 contains 1 key now');
   });
 });

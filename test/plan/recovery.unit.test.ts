@@ -1,7 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { findProblems } from '../../src/cluster/findings/health.ts';
 import type { NodeView, Silence, Topology } from '../../src/cluster/model/topology.ts';
-import { wordsOfLine } from '../../src/core/shell-words.ts';
 import { planFailover } from '../../src/operations/failover/plan.ts';
 import { planFix } from '../../src/operations/fix/plan.ts';
 import { refuseEscalation } from '../../src/operations/fix/plan-scope.ts';
@@ -9,6 +7,7 @@ import { findDataLoss } from '../../src/plan/data-loss.ts';
 import { defaultMoveOptions, describeStep, type Plan } from '../../src/plan/plan.ts';
 import { parsePlan, serialisePlan } from '../../src/plan/plan-file.ts';
 import { sentinelHostsIn } from '../../src/protocol/text/server-replies.ts';
+import { shownProblems } from '../helpers/fakes/shown-problems.ts';
 import {
   clusterOf,
   idOf,
@@ -19,6 +18,7 @@ import {
   type ViewOptions,
   viewOf,
 } from '../helpers/fakes/views.ts';
+import { wordsOfLine } from '../helpers/programs/printed-commands.ts';
 
 const short = (text: string): string => text.replaceAll('127.0.0.1:700', 'N');
 const repair = (topology: Topology): Plan =>
@@ -32,7 +32,7 @@ const lossOf = (plan: Plan, topology: Topology) => findDataLoss(plan, topology).
 
 /** The commands that check advises for errors, and the actions of remedies without one. */
 function advice(topology: Topology): string[] {
-  return findProblems(topology)
+  return shownProblems(topology)
     .flatMap(({ severity, remedies = [] }) => (severity === 'error' ? remedies : []))
     .map(({ action, command = action }) => short(wordsOfLine(command).join(' ')));
 }
@@ -111,7 +111,7 @@ describe('check', () => {
       ...[4, 5, 6].map((number) => viewOf(number, heardOf, { keyCount: 7 })),
       ...[1, 2, 3].map((number) => viewOf(number, threeMasters, { keyCount: 100 })),
     ]);
-    expect(short(findProblems(topology)[0]?.message ?? '')).toContain(
+    expect(short(shownProblems(topology)[0]?.message ?? '')).toContain(
       'N4, N5, N6 with 21 keys; N1, N2, N3 with 300 keys',
     );
     expect(advice(topology)).toEqual([
@@ -129,7 +129,7 @@ describe('check', () => {
       { number: 3 },
       { number: 4, replicaOf: 1 },
     ];
-    expect(findProblems(clusterOf(members)).map(({ kind }) => kind)).toEqual(['no-failover-majority']);
+    expect(shownProblems(clusterOf(members)).map(({ kind }) => kind)).toEqual(['no-failover-majority']);
   });
 
   it.each([
@@ -141,7 +141,7 @@ describe('check', () => {
     [{ sync_full: '1' }, 'Wait for it'],
   ])('explains a missing link from the counters %o', (fields, text) => {
     const topology = clusterOf(threeAndThree, { masterLinkUp: false, info: new Map(Object.entries(fields)) });
-    expect(findProblems(topology)[0]?.cure).toContain(text);
+    expect(shownProblems(topology)[0]?.cure).toContain(text);
   });
 
   it('recognises Sentinels among the clients of a server', () => {
@@ -204,7 +204,7 @@ describe('a replica that may be far behind its dead master', () => {
       'trib check N2,HOST:PORT',
       'trib fix N2 --fix-with-unreachable-masters --allow-data-loss',
     ]);
-    expect(findProblems(topology)[0]?.remedies?.at(-1)).toMatchObject({
+    expect(shownProblems(topology)[0]?.remedies?.at(-1)).toMatchObject({
       alternative: true,
       discards: expect.stringContaining(loss),
     });

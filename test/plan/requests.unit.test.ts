@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { Topology } from '../../src/cluster/model/topology.ts';
+import { rendered } from '../../src/core/render.ts';
 import { type Plan, type PlanOperation, plainPlan, type Step } from '../../src/plan/plan.ts';
 import type { ResolvedRequest } from '../../src/plan/requests/request.ts';
 import { isCompared, unmetOf } from '../../src/plan/requests/unmet.ts';
@@ -24,7 +25,9 @@ function unmet(request: ResolvedRequest | PlanOperation, after: Cluster, run: Ru
   const plan = { ...plainPlan('fix', ref(1).address, steps), operation } as Plan;
   const ended = { plan, movedEarlier, before: topology(before), after: topology(after) };
   return unmetOf(typeof request === 'string' ? undefined : request, ended).flatMap(({ what, how }) =>
-    [what, /`(.*)`/.exec(how)?.[1] ?? how].map((text) => text.replaceAll('127.0.0.1:', '')),
+    [rendered(what), /`(.*)`/.exec(rendered(how))?.[1] ?? rendered(how)].map((text) =>
+      text.replaceAll('127.0.0.1:', ''),
+    ),
   );
 }
 

@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { Topology } from '../../src/cluster/model/topology.ts';
+import { rendered } from '../../src/core/render.ts';
 import { planAddNode } from '../../src/operations/add-node/plan.ts';
 import { planDelNode } from '../../src/operations/del-node/plan.ts';
 import { planReshard } from '../../src/operations/reshard/plan.ts';
@@ -14,7 +15,9 @@ const fewMasters = 'Only 2 masters will have slots. Automatic failover needs at 
 
 function warningsOf(plan: Plan, topology: Topology, staysMaster = false): string[] {
   const { roles } = predictRoles(plan, topology, new Map(staysMaster ? [[idOf(3), 'no']] : []));
-  return [...demotions(rolesOf(topology), roles), ...weakenings(rolesOf(topology), roles, new Map())];
+  return [...demotions(rolesOf(topology), roles), ...weakenings(rolesOf(topology), roles, new Map())].map(
+    rendered,
+  );
 }
 const reshard = (topology: Topology, target: number, slots: number): Plan =>
   planReshard(topology, { sourceIds: [idOf(3)], targetId: idOf(target), slots, options });

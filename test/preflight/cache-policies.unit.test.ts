@@ -4,6 +4,7 @@ import type { NodeClient } from '../../src/client/node-client.ts';
 import { canEvict, evictionsBetween, uncountedEvictions } from '../../src/cluster/settings/eviction.ts';
 import { memoryOf } from '../../src/cluster/settings/memory.ts';
 import { SpotCheck } from '../../src/context/guards/spot-check.ts';
+import { shownResult } from '../../src/context/shown-events.ts';
 import { systemClock } from '../../src/core/clock.ts';
 import { seededRandom } from '../../src/core/random.ts';
 import { verdictOn } from '../../src/engine/account/verdict.ts';
@@ -50,7 +51,10 @@ function factsOf(
 }
 
 const refusalOf = (facts: Facts) =>
-  roomRule.judge(facts)?.find(({ outcome }) => outcome === 'refused')?.message;
+  roomRule
+    .judge(facts)
+    ?.map(shownResult)
+    .find(({ outcome }) => outcome === 'refused')?.message;
 
 /** No key of the sample arrives in an atomic migration, during which both servers evict if they can. */
 function meaningOfMissing(from: Policy, to: Policy, hasExpiry: boolean): string {

@@ -5,6 +5,7 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import { findSharedFiles, withVolumes } from '../../src/cluster/checks/data-files.ts';
 import type { ClusterNode, Topology } from '../../src/cluster/model/topology.ts';
 import type { OperationOptions } from '../../src/context/options.ts';
+import { shownResult } from '../../src/context/shown-events.ts';
 import { defaultMoveOptions, PLAN_VERSION, type Plan, type Step } from '../../src/plan/plan.ts';
 import { replicateStep } from '../../src/plan/steps/replicate.ts';
 import { refTo } from '../../src/plan/steps/step-kind.ts';
@@ -69,7 +70,7 @@ async function objections(
   } as Plan;
   const dataFiles = await askDataFiles(plan, topology, { pool: testPool(), ...options });
   const facts: Partial<Facts> = { plan, topology, options, dataFiles };
-  return dataFilesRule.judge(facts as Facts) ?? [];
+  return (dataFilesRule.judge(facts as Facts) ?? []).map(shownResult);
 }
 
 const oneFolder: SetUp = () => ({});

@@ -2,7 +2,9 @@ import { expect, it } from 'vitest';
 import { preflightNotes } from '../../src/cli/views/safety-notes.ts';
 import { explainInParts } from '../../src/cluster/findings/diagnosis.ts';
 import { finding } from '../../src/cluster/findings/finding.ts';
-import { alternative, describeRemedies, inspect } from '../../src/cluster/remedies/remedy.ts';
+import { inspect } from '../../src/cluster/remedies/remedy.ts';
+import { asAlternative, hintText } from '../../src/core/advice.ts';
+import { rendered } from '../../src/core/render.ts';
 import { refused, unknown } from '../../src/preflight/rule.ts';
 import { refuseObjections } from '../../src/preflight/rules.ts';
 import { clusterOf, threeMasters } from '../helpers/fakes/views.ts';
@@ -16,7 +18,7 @@ it.each([
     expect.objectContaining({
       reason,
       hint: 'Nothing was changed. Mend it.',
-      parts: [{ text: 'Mend it.', role: 'step' }],
+      remedies: [{ text: 'Mend it.' }],
     }),
   );
 });
@@ -33,16 +35,20 @@ it('warns once of each unknown fact', () => {
 });
 
 it('marks findings as states, and their shared remedies as they are meant', () => {
-  const remedies = [inspect('Start it'), alternative({ ...inspect('Give it up'), discards: 'its keys' })];
+  const remedies = [inspect('Start it'), asAlternative({ ...inspect('Give it up'), discards: 'its keys' })];
   const findings = ['A is down.', 'B is down.'].map((message) => ({
     ...finding('master-unavailable', 'error', message, []),
     remedies,
-    cure: describeRemedies(remedies),
+    cure: remedies,
   }));
-  expect(explainInParts(clusterOf(threeMasters), findings)).toEqual([
-    { text: 'A is down.', role: 'state' },
-    { text: 'Start it.', role: 'step', givesUpData: false, isPlain: false },
-    { text: 'Give it up, which discards its keys.', role: 'alternative', givesUpData: true, isPlain: false },
-    { text: 'B is down.', role: 'state' },
+  const explained = explainInParts(clusterOf(threeMasters), findings);
+  expect(rendered(hintText(explained))).toBe(
+    'A is down.\nStart it.\nGive it up, which discards its keys.\nB is down.',
+  );
+  expect(explained).toEqual([
+    { text: 'A is down.', isState: true },
+    { action: 'inspect', text: 'Start it' },
+    { action: 'inspect', text: 'Give it up', discards: 'its keys', alternative: true },
+    { text: 'B is down.', isState: true },
   ]);
 });

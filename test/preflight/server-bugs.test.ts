@@ -3,6 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { ReplyError } from '../../src/client/command.ts';
 import { Invalidations } from '../../src/client/invalidations.ts';
 import { Guards } from '../../src/context/guards/guards.ts';
+import { shownResult } from '../../src/context/shown-events.ts';
 import { systemClock } from '../../src/core/clock.ts';
 import { seededRandom } from '../../src/core/random.ts';
 import { defaultMoveOptions } from '../../src/plan/plan.ts';
@@ -33,7 +34,9 @@ describe('The rule server-bugs', () => {
   ) {
     const planned = { ...route, source: node, keys: 9 } as unknown as Flow;
     const source = await askServer(client, node.id, [planned]);
-    return serverBugsRule.judge({ flows: [{ ...planned, source }], options } as unknown as Facts);
+    return serverBugsRule
+      .judge({ flows: [{ ...planned, source }], options } as unknown as Facts)
+      ?.map(shownResult);
   }
   const blocked = 'total_blocking_keys_on_nokey:1';
   const called = 'cmdstat_xreadgroup:calls=5';
@@ -138,7 +141,7 @@ describe('Redis 7.0.0 gets no CONFIG REWRITE, and the operator is told', () => {
     const node = { id: 'a', address: { host: '10.0.0.1', port: 6379 } };
     const targets = [{ node, info: parseInfo('redis_version:7.0.0\nconfig_file:/redis.conf') }];
     const setups = { step: { kind: 'set-config', name: 'hz', rewrite: true }, targets };
-    expect(savedRule.judge({ setups } as unknown as Facts)).toMatchObject([
+    expect(savedRule.judge({ setups } as unknown as Facts)?.map(shownResult)).toMatchObject([
       { outcome: 'warning', message: expect.stringContaining(reason) },
     ]);
   });

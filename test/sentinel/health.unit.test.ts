@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { shownFinding } from '../../src/context/shown-events.ts';
 import { findGroupProblems } from '../../src/sentinel/health.ts';
 import { away, type GroupChanges, groupWith } from '../helpers/fakes/groups.ts';
 
@@ -200,6 +201,7 @@ it('names what Sentinels discard if they promote a replica that has only loaded 
   const dead = { silent: [6379], flags: { 6379: ['master', 's_down'] } };
   const cures = (linkDownSeconds: number): string =>
     findGroupProblems(groupWith({ ...dead, servers: { 6380: { linkUp: false, linkDownSeconds } } }))
+      .map(shownFinding)
       .map(({ kind, cure }) => `${kind}: ${cure}`)
       .join('\n');
   expect(cures(-1)).toMatch(

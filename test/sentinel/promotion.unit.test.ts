@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { shownFinding } from '../../src/context/shown-events.ts';
 import { contendersAmong } from '../../src/sentinel/copies.ts';
 import { type MasterView, nameOf, type WatchedMaster } from '../../src/sentinel/group.ts';
 import { findGroupProblems } from '../../src/sentinel/health.ts';
@@ -58,7 +59,7 @@ it('takes the promoted replica for the master once the leading Sentinel announce
 describe('check', () => {
   it('first names the better copy if the Sentinels would promote an old one', () => {
     const servers = { 6380: unlinked(1), 6381: { ...unlinked(9, 200), priority: 10 } };
-    const [first] = findGroupProblems(groupWith({ ...dead, servers }));
+    const [first] = findGroupProblems(groupWith({ ...dead, servers })).map(shownFinding);
     expect(first).toMatchObject({
       kind: 'old-candidate',
       cure: expect.stringMatching(/-p 6380 save.* 127.0.0.1:6380 /),
@@ -75,7 +76,7 @@ describe('check', () => {
   ])('reports %s if the master %s', (kind, _, keyCount, fields) => {
     const master = { keyCount, replicationId: 'new', ...fields };
     const servers = { 6379: master, 6380: { ...unlinked(2), keyCount: 1000 } };
-    const [first] = findGroupProblems(groupWith({ replicas: [6380], servers }));
+    const [first] = findGroupProblems(groupWith({ replicas: [6380], servers })).map(shownFinding);
     expect(first?.kind).toBe(kind);
     expect(first?.cure?.includes('127.0.0.1:6380 --master mymaster --force')).toBe(
       kind === 'master-lost-data',

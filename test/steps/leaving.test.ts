@@ -1,6 +1,7 @@
 import { describe, expect, it, onTestFinished } from 'vitest';
 import type { ClientPool } from '../../src/client/pool.ts';
 import type { TribEvent } from '../../src/context/events.ts';
+import { rendered } from '../../src/core/render.ts';
 import type { MoveContext } from '../../src/move/context.ts';
 import type { NodeRef } from '../../src/plan/plan.ts';
 import { bulk } from '../../src/protocol/resp/encode.ts';
@@ -48,7 +49,8 @@ function context(joinTimeoutMs = 2000): MoveContext {
 
 const requestsOf = (server: ScriptedServer, word: string): string[] =>
   server.requests.filter((request) => request.includes(word));
-const notes = (): string[] => events.flatMap((event) => (event.type === 'note' ? [event.message] : []));
+const notes = (): string[] =>
+  events.flatMap((event) => (event.type === 'note' ? [rendered(event.message)] : []));
 
 describe('forget', () => {
   it('waits while a node sees the leaving one with slots, then notifies all at once, including unplanned nodes', async () => {

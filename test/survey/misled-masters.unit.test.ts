@@ -1,7 +1,7 @@
 /** A master that continues the replication history of another shard. */
 import { expect, it } from 'vitest';
 import type { ClientPool } from '../../src/client/pool.ts';
-import type { Finding } from '../../src/cluster/findings/finding.ts';
+import { type ShownFinding, shownFinding } from '../../src/context/shown-events.ts';
 import { parseInfo } from '../../src/protocol/text/info.ts';
 import { misledMasters } from '../../src/survey/misled-masters.ts';
 import { type Member, threeAndThree, topologyOf, viewOf } from '../helpers/fakes/views.ts';
@@ -24,8 +24,8 @@ const poolWith = (lines: string[], ofOther = '') =>
     at: () => ({ callAllOrFail: async () => [ran('info'), ...lines], info: async () => parseInfo(ofOther) }),
   }) as unknown as ClientPool;
 
-const findingsFor = (formerId: string, lines: string[], members = threeAndThree, elected = [1]) =>
-  misledMasters(poolWith(lines), clusterWith(formerId, members, elected));
+const findingsFor = async (formerId: string, lines: string[], members = threeAndThree, elected = [1]) =>
+  (await misledMasters(poolWith(lines), clusterWith(formerId, members, elected))).map(shownFinding);
 
 it('is an error after an election', async () => {
   expect(await findingsFor('of 2', [votes])).toMatchObject([
@@ -56,12 +56,12 @@ it('is an error if that history is of a blank server', async () => {
   const cluster = clusterWith('blank', threeAndThree, [1]);
   const view = viewOf(9, [{ number: 9 }]);
   const outsiders = topologyOf([{ ...view, replication: { ...view.replication, id: 'blank' } }]).nodes;
-  expect(await misledMasters(poolWith([votes]), { ...cluster, outsiders })).toMatchObject([
-    { cure: expect.stringContaining('trib add-node 127.0.0.1:7009') },
-  ]);
+  expect((await misledMasters(poolWith([votes]), { ...cluster, outsiders })).map(shownFinding)).toMatchObject(
+    [{ cure: expect.stringContaining('trib add-node 127.0.0.1:7009') }],
+  );
 });
 
-const commandsOf = ([found]: readonly Finding[]) => found?.remedies?.map(({ command }) => command);
+const commandsOf = ([found]: readonly ShownFinding[]) => found?.remedies?.map(({ command }) => command);
 
 it('is ended by a failover to a replica of that master', async () => {
   expect(commandsOf(await findingsFor('of 2', [votes]))).toEqual([

@@ -3,6 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { TribEvent } from '../../src/context/events.ts';
+import { rendered } from '../../src/core/render.ts';
 import { failover } from '../../src/operations/failover/run.ts';
 import { reshard } from '../../src/operations/reshard/run.ts';
 import { releaseSource, type SyncOptions, sync } from '../../src/operations/sync/run.ts';
@@ -66,7 +67,7 @@ export class Scene<Source extends { stop(): Promise<void> }> implements AsyncDis
   ): Promise<SyncResult | undefined> {
     let result: SyncResult | undefined;
     for await (const event of sync({ ...this.#ends, stateDir: this.dir, until: 'caught-up', ...options })) {
-      if (event.type === 'note') this.notes.push(event.message);
+      if (event.type === 'note') this.notes.push(rendered(event.message));
       if (event.type === 'keys-written') this.written += event.keys;
       if (event.type === 'sync-progress')
         this.#syncedMs = event.lagMs === null ? 0 : performance.now() - event.lagMs;
@@ -186,6 +187,6 @@ export async function infoOf(node: TestNode, name: string): Promise<string> {
 export async function release(...nodes: Nodes): Promise<string[]> {
   const notes: string[] = [];
   for await (const event of releaseSource({ source: nodes.map(({ port }) => ({ host: '127.0.0.1', port })) }))
-    if (event.type === 'note') notes.push(event.message);
+    if (event.type === 'note') notes.push(rendered(event.message));
   return notes;
 }

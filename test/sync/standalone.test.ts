@@ -2,8 +2,9 @@
 import { writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { commandWithAccess } from '../../src/cli/access/advised-access.ts';
-import type { TribEvent } from '../../src/context/events.ts';
+import { lineWithAccess } from '../../src/cli/access/advised-access.ts';
+import { advice } from '../../src/core/advice.ts';
+import type { TribEvent } from '../../src/index.ts';
 import { restore, sync } from '../../src/index.ts';
 import { startServer, type TestServer } from '../../src/testing/index.ts';
 import { withChecksum } from '../helpers/data/rdb-file.ts';
@@ -360,7 +361,7 @@ it('Advised commands fit a single server, unless they are about the source', () 
     'check b:2',
     'sync --from a:1 --release',
   ];
-  expect(lines.map((line) => commandWithAccess(`trib ${line}`, sides))).toEqual([
+  expect(lines.map((line) => lineWithAccess(advice`trib ${line.split(' ')}`, sides))).toEqual([
     'trib restore FILE a:1 --standalone',
     'trib verify a:1 --from FILE --standalone',
     'redis-cli -h a -p 1 INFO',
@@ -369,6 +370,6 @@ it('Advised commands fit a single server, unless they are about the source', () 
     'trib sync --from a:1 --release',
   ]);
   const ofResume = { cluster: { addresses: [], settings: {} }, standalone: true };
-  expect(commandWithAccess('trib check a:1', ofResume)).toBe('redis-cli -h a -p 1 INFO');
-  expect(commandWithAccess('trib check', { ...sides, standalone: false })).toBe('trib check a:1');
+  expect(lineWithAccess(advice`trib check a:1`, ofResume)).toBe('redis-cli -h a -p 1 INFO');
+  expect(lineWithAccess(advice`trib check`, { ...sides, standalone: false })).toBe('trib check a:1');
 });

@@ -1,6 +1,7 @@
 /** What a sync says about writes that a cluster would refuse. */
 import { Queue, Worker } from 'bullmq';
 import { expect, it } from 'vitest';
+import { rendered } from '../../src/core/render.ts';
 import type { SyncOptions } from '../../src/operations/sync/run.ts';
 import { trib } from '../helpers/programs/run.ts';
 import { until } from '../helpers/servers/servers.ts';
@@ -52,7 +53,8 @@ it('watches in a dry run, and says what it saw', async () => {
   const watch = async (lines: string, options: Partial<SyncOptions> = {}): Promise<string> => {
     scene.notes.length = 0;
     await scene.sync({ dryRun: true, watchMs: 300, ...options }, async (event) => {
-      if (event.type === 'note' && event.message.startsWith('Watching')) await scene.from.run(lines);
+      if (event.type === 'note' && rendered(event.message).startsWith('Watching'))
+        await scene.from.run(lines);
     });
     return scene.notes.join('\n');
   };

@@ -1,5 +1,6 @@
 /** Workers that are blocked on the target take a job as soon as the sync writes it, and not every server reports that. */
 import { expect, it, vi } from 'vitest';
+import { rendered } from '../../src/core/render.ts';
 import { SourceLock } from '../../src/sync/lock.ts';
 import type { TestNode } from '../../src/testing/index.ts';
 import { RawConnection } from '../helpers/clients/raw-connection.ts';
@@ -37,7 +38,7 @@ describeOn([...new Set(['bundled', ...byDefault('redis-server')] as const)], (en
     await scene.block('BLPOP list 0', 'BRPOPLPUSH last {last}:active 0', 'BZPOPMIN zset 0');
     const seen: string[] = [];
     const syncing = scene.sync({}, (event) => {
-      if (event.type === 'note' && scene.written === 0) seen.push(event.message);
+      if (event.type === 'note' && scene.written === 0) seen.push(rendered(event.message));
     });
     await expect(syncing).rejects.toThrow(/has taken jobs from 3 keys/);
     expect(seen.join()).toMatch(/3 blocked clients \(BLPOP from .*, BRPOPLPUSH from .*, BZPOPMIN from /);

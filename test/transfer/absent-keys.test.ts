@@ -1,6 +1,8 @@
 /** Questions about a key that was listed a moment ago, and has expired or was deleted since. */
 import { describe, expect, it } from 'vitest';
 import { NotNow, ReplyError } from '../../src/client/command.ts';
+import { hintText } from '../../src/core/advice.ts';
+import { rendered } from '../../src/core/render.ts';
 import type { Flow } from '../../src/preflight/facts.ts';
 import { StreamFinder } from '../../src/preflight/streams.ts';
 import { askSizes } from '../../src/survey/key-samples.ts';
@@ -85,7 +87,9 @@ it('The format of an unknown release is read from a key that still exists', asyn
 
 it('The hint after a lasting failure names the network only if MIGRATE has lost its connection', () => {
   const hintAfter = (reply: string) =>
-    whatToCheck(new NotNow(reply, { cause: new ReplyError(reply) }), 'Check the network.');
+    rendered(
+      hintText(whatToCheck(new NotNow(reply, { cause: new ReplyError(reply) }), 'Check the network.')),
+    );
   expect(hintAfter('IOERR error or timeout connecting to the client')).toBe('Check the network.');
   expect(hintAfter('CLUSTERDOWN The cluster is down')).toContain('trib check');
 });

@@ -14,8 +14,8 @@ export function withBusPortHint(failure: Failure, given: readonly string[]): Fai
   const { error } = failure;
   const first = busPortHint(error, given);
   if (first === undefined) return failure;
-  const hint = [first, ...error.parts];
-  return { ...failure, error: new TribError(error.code, error.message, { ...error.asCause, hint }) };
+  const hint = [first, ...error.remedies];
+  return { ...failure, error: new TribError(error.code, error.text, { ...error.asCause, hint }) };
 }
 
 /** A bus port accepts a connection and closes it without a reply. */

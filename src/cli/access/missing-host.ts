@@ -20,7 +20,7 @@ export function withMissingHost(failure: Failure, argv: readonly string[]): Fail
     if (words.includes(address) || !named.test(error.message)) continue;
     const first = `"${word}" has no host, so it means ${address}. If a variable was empty, take that word out of the list.`;
     const message = error.message.replace(named, `"${word}"`);
-    const hint = [first, ...error.parts.filter((part) => !doubtsAddress(part))];
+    const hint = [first, ...error.remedies.filter((part) => !doubtsAddress(part))];
     return { ...failure, error: new TribError(error.code, message, { ...error.asCause, hint }) };
   }
   return failure;

@@ -3,6 +3,7 @@
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { ifFailed } from '../../client/command.ts';
+import { say } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
 import { foreign } from '../../core/secrets.ts';
 import {
@@ -183,7 +184,7 @@ async function clusterOfEnvironment(): Promise<NamedCluster | undefined> {
     return { ...(await parseCluster([text])), origin: 'TRIB_CLUSTER' };
   } catch (cause) {
     if (!(cause instanceof TribError)) throw cause;
-    throw new TribError(cause.code, `TRIB_CLUSTER: ${cause.message}`, cause.asCause);
+    throw new TribError(cause.code, say`TRIB_CLUSTER: ${cause.text}`, cause.asCause);
   }
 }
 

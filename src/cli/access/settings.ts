@@ -1,5 +1,7 @@
 /** Defines the settings that flags and profiles share, by the names of the flags. They contain no password. */
+
 import type { SocksProxy } from '../../client/proxy.ts';
+import type { Flag } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
 import { formatAddress, parseEndpoint } from '../../protocol/text/addresses.ts';
 import { unlessWrong } from '../usage/usage-error.ts';
@@ -48,13 +50,13 @@ function isGiven(name: keyof Settings, value: unknown): boolean {
 }
 
 /** The settings as flags of trib, of its source, or of redis-cli. The login of a proxy is left out. */
-export function settingWords(settings: Settings, of: 'cluster' | 'source' | 'redisCli'): string[] {
+export function settingFlags(settings: Settings, of: 'cluster' | 'source' | 'redisCli'): Flag[] {
   return settingNames.flatMap((name) => {
     const proxy = name === 'proxy' ? proxyOf('--proxy', settings.proxy) : undefined;
     const value = proxy === undefined ? settings[name] : `socks5://${formatAddress(proxy)}`;
     if (!isGiven(name, value) || (of !== 'cluster' && !table[name][of])) return [];
     const flag = `--${value === false ? 'no-' : ''}${of === 'source' ? 'from-' : ''}${name}`;
-    return typeof value === 'boolean' ? [flag] : [flag, String(value)];
+    return typeof value === 'boolean' ? { name: flag } : { name: flag, value: String(value) };
   });
 }
 

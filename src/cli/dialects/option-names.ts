@@ -1,5 +1,4 @@
 /** Gives the flags in a text the names that `trib --cluster` has for them. Pure. */
-import { advicePattern } from '../../core/advice.ts';
 import { clusterCommands, clusterOptions, clusterPrefix, commonOptions } from './redis-cli-table.ts';
 
 /** The option of redis-cli that stands for a flag of this command, if there is one. */
@@ -13,10 +12,10 @@ export function takesFlag(command: string, flag: string): boolean {
   return commonOptions[`--${flag}`]?.flag === flag || optionFor(command, flag) !== undefined;
 }
 
-/** Leaves advised commands as they are, since they are lines of trib. */
-export function withOptionNames(text: string, command: string): string {
-  return text.replace(
-    new RegExp(`${advicePattern}|(?<![\\w-])--([a-z][a-z-]+)`, 'g'),
-    (found, _line, flag) => (flag && optionFor(command, flag)) || found,
+/** Leaves quotations as they are, since they are foreign text. */
+export function withOptionNames(words: string, command: string): string {
+  return words.replace(
+    /"[^"]*"|(?<![\w-])--([a-z][a-z-]+)/g,
+    (found, flag) => (flag && optionFor(command, flag)) || found,
   );
 }

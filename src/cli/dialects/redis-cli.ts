@@ -3,7 +3,9 @@
  * tables are in redis-cli-table.ts.
  * Source: redis-cli.c parseOptions and createClusterManagerCommand, whose order of words this follows.
  */
+
 import { judgeBySlots } from '../../cluster/findings/judge-findings.ts';
+import { say } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
 import { foreign, quotedInput } from '../../core/secrets.ts';
 import { type Endpoint, formatAddress, parseEndpoint } from '../../protocol/text/addresses.ts';
@@ -143,7 +145,7 @@ class Reader {
     if (word.startsWith('-')) {
       const name = word.replace(/=.*$/s, '');
       return new TribError('usage', `Unrecognized option or bad number of args for: '${foreign(name)}'`, {
-        hint: `${hint}\nFor trib's own flags, such as --drain, use the command without --cluster.`,
+        hint: say`${hint}\nFor trib's own flags, such as --drain, use the command without --cluster.`,
       });
     }
     const message = 'Write all arguments of a --cluster command together, before its options.';

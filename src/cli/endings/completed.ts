@@ -1,27 +1,25 @@
 /** Words the ending of a run that has come to its end without an error, but not as a plain success. Pure. */
 
-import { partsOfRemedies } from '../../cluster/remedies/remedy.ts';
-import { advice, adviceIn } from '../../core/advice.ts';
+import { advice, commandsIn, type Hint, joinText, type Remedy, say, type Text } from '../../core/advice.ts';
 import { counted } from '../../core/counted.ts';
-import type { Hint, HintPart } from '../../core/hint.ts';
 import type { Observed } from '../../engine/outcome/observed.ts';
 import { formatRanges, SlotSet } from '../../protocol/slots/slot-set.ts';
 import { rootFindings } from '../views/advice.ts';
 
 export interface Words {
-  readonly message: string;
+  readonly message: Text;
   readonly hint: Hint;
 }
 
 /** `seeds`: for advised commands. */
 export function wordsOfSuccess({ failovers, account, troubled, doubts }: Observed, seeds: string): Words {
-  const message = [...failovers, account?.doubt ?? []].flat().join('\n');
+  const message = joinText([...failovers, account?.doubt ?? []].flat());
   const lost = SlotSet.fromRanges(account?.earlierFailures?.flatMap(({ slots }) => slots) ?? []);
   if (lost.size > 0) {
     const restore = advice`trib restore FILE ${seeds} --range ${formatRanges(lost.ranges(), ',')}`;
-    const hint = `Nothing, if you have restored the keys or miss none. Otherwise, from a backup or a copy of the source's RDB file: ${restore}`;
+    const hint = say`Nothing, if you have restored the keys or miss none. Otherwise, from a backup or a copy of the source's RDB file: ${restore}`;
     return {
-      message: `${message}\nThe plan is done, but an earlier run of it has reported a failure.`,
+      message: say`${message}\nThe plan is done, but an earlier run of it has reported a failure.`,
       hint,
     };
   }
@@ -33,25 +31,25 @@ export function wordsOfSuccess({ failovers, account, troubled, doubts }: Observe
   if (account?.doubt !== undefined)
     return {
       message,
-      hint: `Nothing, if your clients delete such keys. Otherwise compare the cluster with a backup: ${advice`trib verify ${seeds} --from BACKUP`}`,
+      hint: say`Nothing, if your clients delete such keys. Otherwise compare the cluster with a backup: ${advice`trib verify ${seeds} --from BACKUP`}`,
     };
   if (doubts.size > 0 || account?.unjournaledSlots !== undefined)
     return {
       message,
       hint: [
         seeCluster(seeds),
-        `To find missing keys, compare it with a backup: ${advice`trib verify ${seeds} --from BACKUP`}`,
+        say`To find missing keys, compare it with a backup: ${advice`trib verify ${seeds} --from BACKUP`}`,
       ],
     };
   if (troubled.size > 0)
     return {
       message,
-      hint: `The plan is done. See whether all nodes are back: ${advice`trib check ${seeds}`}`,
+      hint: say`The plan is done. See whether all nodes are back: ${advice`trib check ${seeds}`}`,
     };
   if (account?.evicted || account?.evictedOnSource)
     return {
       message,
-      hint: `Nothing, if this is a cache. To see memory and limits: ${advice`trib nodes ${seeds}`}`,
+      hint: say`Nothing, if this is a cache. To see memory and limits: ${advice`trib nodes ${seeds}`}`,
     };
   return { message, hint: 'Nothing is left to do.' };
 }
@@ -64,18 +62,16 @@ export function wordsOfShortfall({ refusals, findings, warnings }: Observed, see
       hint: 'Remove the cause that the reply names, and run the same command again.',
     };
   const errors = rootFindings(findings).filter(({ severity }) => severity === 'error');
-  const advised = warnings.findLast((text) => adviceIn(text).length > 0);
+  const advised = warnings.findLast((text) => commandsIn(text).length > 0);
   return {
     message: `Problems are left.${errors[0] === undefined ? '' : ` ${errors[0].message}`}`,
-    hint:
-      advised ?? (errors[0]?.remedies?.length ? partsOfRemedies(errors[0].remedies) : [seeCluster(seeds)]),
+    hint: advised ?? (errors[0]?.remedies?.length ? errors[0].remedies : [seeCluster(seeds)]),
   };
 }
 
-export function seeCluster(seeds: string): HintPart {
+export function seeCluster(seeds: string): Remedy {
   return {
-    text: `See the state of the cluster: ${advice`trib check ${seeds}`}`,
-    role: 'step',
+    text: say`See the state of the cluster: ${advice`trib check ${seeds}`}`,
     isPlain: true,
   };
 }

@@ -1,8 +1,7 @@
 /** Words the commands that continue an operation which has ended early. Pure. */
 
-import { commandLine, inMessage } from '../../core/advice.ts';
+import { type AdvisedCommand, advice, say, type Text } from '../../core/advice.ts';
 import { SOURCE_PASSWORD } from '../../core/password-variables.ts';
-import { pathOperand } from '../../core/shell-words.ts';
 import type { Session } from '../session.ts';
 
 /**
@@ -14,15 +13,15 @@ export function commandToContinue(
   planFile: string | undefined,
   flags: readonly string[],
   withoutFile: 'resume' | 'fix' = 'resume',
-): string {
+): AdvisedCommand {
   return planFile === undefined
-    ? commandLine`trib ${withoutFile} ${seeds} --yes ${flags}`
-    : commandLine`trib apply ${pathOperand(planFile)} --yes ${flags}`;
+    ? advice`trib ${withoutFile} ${seeds} --yes ${flags}`
+    : advice`trib apply ${planFile} --yes ${flags}`;
 }
 
 /** `aim`: "To continue" */
-export function howLines(aim: string, command: string | undefined, session: Session): string[] {
-  return command === undefined ? [] : [`${withPasswords(aim, session)}:\n  ${inMessage(command)}`];
+export function howLines(aim: string, command: AdvisedCommand | undefined, session: Session): Text[] {
+  return command === undefined ? [] : [say`${withPasswords(aim, session)}:\n  ${command}`];
 }
 
 /**

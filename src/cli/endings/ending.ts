@@ -2,19 +2,29 @@
  * Gives one shape to every ending that is not a plain success: what happened, what is known of the data, and what to do next. Pure.
  */
 
-import { type Hint, type HintPart, paragraphsOf, partsOf } from '../../core/hint.ts';
-import { hasCommand, inOrder, tribCommandsIn } from '../../core/next.ts';
+import {
+  adviceKey,
+  describeRemedy,
+  type Hint,
+  joinText,
+  paragraphsOf,
+  type Remedy,
+  remediesOf,
+  say,
+  type Text,
+} from '../../core/advice.ts';
+import { advises, commandsOf, inOrder } from '../../core/next.ts';
 import type { Reason } from '../../core/reasons.ts';
-import { plainMessage } from '../access/advised-access.ts';
+import { plainText } from '../../core/render.ts';
 
 /** Each text is a sentence or more, and may be followed by indented lines with a list or a command. */
 export interface Ending {
-  readonly happened: readonly string[];
-  readonly data: string;
+  readonly happened: readonly Text[];
+  readonly data: Text;
   /** Its first command is the one to run. */
-  readonly next: readonly string[];
+  readonly next: readonly Text[];
   /** How to continue the plan, if something else comes first. */
-  readonly later: readonly string[];
+  readonly later: readonly Text[];
   /** What has happened is a loss or a doubt, of which no line may be left out. */
   readonly reportsLoss?: boolean;
 }
@@ -26,16 +36,16 @@ export interface RunState {
   readonly keyNames: readonly string[];
 }
 
-export function arrange(message: string, hint: Hint, data: string, reason?: Reason): Ending {
-  const { steps, asides } = inOrder(message, partsOf(hint));
-  const textsOf = (parts: readonly HintPart[]): string[] => parts.map(({ text }) => text);
-  const [last, placed] = [steps.at(-1), textsOf([...steps, ...asides])];
-  const endsWithPlan =
-    last?.role === 'step' && tribCommandsIn(last).some((name) => name === 'resume' || name === 'apply');
-  const end = endsWithPlan && steps.slice(0, -1).some(hasCommand) ? steps.length - 1 : steps.length;
+export function arrange(message: Text, hint: Hint, data: string, reason?: Reason): Ending {
+  const { steps, asides } = inOrder(message, remediesOf(hint));
+  const textsOf = (remedies: readonly Remedy[]): Text[] => remedies.map(describeRemedy);
+  const [last, placed] = [steps.at(-1), textsOf([...steps, ...asides]).map(adviceKey)];
+  const endsWithPlan = last !== undefined && !last.alternative && advises(last, 'resume', 'apply');
+  const end =
+    endsWithPlan && steps.slice(0, -1).flatMap(commandsOf).length > 0 ? steps.length - 1 : steps.length;
   return {
     happened: [
-      ...paragraphsOf(message).filter((text, at) => at === 0 || !placed.includes(text)),
+      ...paragraphsOf(message).filter((text, at) => at === 0 || !placed.includes(adviceKey(text))),
       ...textsOf(asides),
     ],
     data,
@@ -47,7 +57,7 @@ export function arrange(message: string, hint: Hint, data: string, reason?: Reas
 
 export function mapEnding(
   { happened, data, next, later, ...rest }: Ending,
-  change: (text: string) => string,
+  change: (text: Text) => Text,
 ): Ending {
   return {
     ...rest,
@@ -59,7 +69,7 @@ export function mapEnding(
 }
 
 /** The labelled parts, without those that are empty. */
-export function sectionsOf({ data, next, later }: Ending): { label: string; texts: readonly string[] }[] {
+export function sectionsOf({ data, next, later }: Ending): { label: string; texts: readonly Text[] }[] {
   return [
     { label: 'Data:', texts: [data] },
     { label: 'Next:', texts: next },
@@ -69,6 +79,6 @@ export function sectionsOf({ data, next, later }: Ending): { label: string; text
 
 /** For pipes and files. */
 export function endingText(ending: Ending): string {
-  const sections = sectionsOf(ending).map(({ label, texts }) => `${label} ${texts.join('\n')}`);
-  return plainMessage([...ending.happened, ...sections].join('\n'));
+  const sections = sectionsOf(ending).map(({ label, texts }) => say`${label} ${joinText(texts)}`);
+  return plainText(joinText([...ending.happened, ...sections]));
 }

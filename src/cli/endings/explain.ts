@@ -5,11 +5,22 @@ import { explainAbout, explainInParts } from '../../cluster/findings/diagnosis.t
 import { nameOfNode, replicasOf } from '../../cluster/model/topology.ts';
 import { slotsInDoubt } from '../../cluster/slots/slot-facts.ts';
 import { Conflict } from '../../context/jobs/conflict.ts';
-import { advice, adviceIn, commandLine, inMessage, replaceAdvice } from '../../core/advice.ts';
+import {
+  type AdvisedCommand,
+  advice,
+  asAlternative,
+  asState,
+  commandsIn,
+  type Hint,
+  hasFlag,
+  mapCommands,
+  type Remedy,
+  remediesOf,
+  say,
+  type Text,
+} from '../../core/advice.ts';
 import { isCausedBy, TribError } from '../../core/errors.ts';
-import { asAlternative, asState, type Hint, type HintPart, partsOf } from '../../core/hint.ts';
-import { tribCommandsIn } from '../../core/next.ts';
-import { wordsOfLine } from '../../core/shell-words.ts';
+import { advises, commandsOf } from '../../core/next.ts';
 import { AtomicMigrationFailed } from '../../move/atomic/failure.ts';
 import { KeysStay } from '../../move/migrate/stuck-slot.ts';
 import { MoveStopped } from '../../move/stop.ts';
@@ -29,21 +40,20 @@ export function explain(error: TribError, run: Run): TribError {
   const { hasBegun, plan } = record;
   if (error instanceof KeysDiffer)
     for (const name of keysOfSlots(error.found)) record.observed.keyNames.add(name);
-  const own = error.parts.filter((part) => !(hasBegun && doubtsAddress(part)));
-  const parts = [...own, ...partsOf(hasBegun ? afterStop(error, run) : afterRefusal(error, run))];
+  const own = error.remedies.filter((part) => !(hasBegun && doubtsAddress(part)));
+  const parts = [...own, ...remediesOf(hasBegun ? afterStop(error, run) : afterRefusal(error, run))];
   const seeds = record.seeds();
-  if (record.barsRepetition && !parts.some((part) => tribCommandsIn(part).includes('resume')))
-    parts.push(...partsOf(howToConfirm(seeds, run)));
-  if (hasBegun && parts.every(({ role }) => role === 'state')) parts.push(seeCluster(seeds));
+  if (record.barsRepetition && !parts.some((part) => advises(part, 'resume')))
+    parts.push(...remediesOf(howToConfirm(seeds, run)));
+  if (hasBegun && parts.every(({ isState }) => isState)) parts.push(seeCluster(seeds));
   // An advised `trib check` gets the seeds of the run, because the typed node may have left the cluster.
-  const usual = plan && [commandLine`trib check`];
-  const withSeeds = (line: string): string =>
-    usual?.includes(line) ? advice`trib check ${seeds}` : inMessage(line);
-  const hint = parts.map((part) => ({ ...part, text: replaceAdvice(part.text, withSeeds) }));
-  return hint.length === 0 ? error : new TribError(error.code, error.message, { ...error.asCause, hint });
+  const withSeeds = (command: AdvisedCommand): AdvisedCommand =>
+    plan && command.name === 'check' && command.operands.length === 0 ? advice`trib check ${seeds}` : command;
+  const hint = parts.map((part) => ({ ...part, text: mapCommands(part.text, withSeeds) }));
+  return hint.length === 0 ? error : new TribError(error.code, error.text, { ...error.asCause, hint });
 }
 
-function howToConfirm(seeds: string, { session, texts }: Run): string[] {
+function howToConfirm(seeds: string, { session, texts }: Run): Text[] {
   const resume = commandToContinue(seeds, undefined, texts?.resumeWords ?? []);
   return howLines(
     'The same command is refused until you confirm that you have seen this. To do so',
@@ -56,31 +66,31 @@ function howToConfirm(seeds: string, { session, texts }: Run): string[] {
  * Returns advice for a refusal that has none: the remedies of the findings, or `trib resume` if an earlier
  * run has caused the refusal.
  */
-function afterRefusal({ code, reason, message, node, hint = '' }: TribError, run: Run): Hint {
+function afterRefusal({ code, reason, text, node, hint, remedies: own }: TribError, run: Run): Hint {
   const { record } = run;
-  const advised = [message, hint].flatMap(adviceIn).map(wordsOfLine);
+  const advised = [...commandsIn(text), ...own.flatMap(commandsOf)];
   const isMasterDown = record.problems.some(({ kind }) => kind === 'master-unavailable');
   if (isMasterDown && code !== 'usage' && advised.length === 0 && record.cluster !== undefined)
     return explainInParts(record.cluster, record.problems);
   const concerned = record.cluster?.nodes.filter((member) => nameOfNode(member) === node) ?? [];
-  if (hint === '' && advised.length === 0 && record.cluster !== undefined && !record.isRepetition) {
+  if (hint === undefined && advised.length === 0 && record.cluster !== undefined && !record.isRepetition) {
     const remedies = explainAbout(record.cluster, record.problems, idsOf(concerned));
     if (remedies.length > 0) return remedies;
   }
-  if (reason === 'unfinished-run' || advised.some(([, name]) => name === 'resume')) return [];
+  if (reason === 'unfinished-run' || advised.some(({ name }) => name === 'resume')) return [];
   // A repeated command gets a usage error if a node that it names has changed its role since.
   if (record.isRepetition && code === 'usage') {
     const resume = advice`trib resume ${record.seeds()}`;
     return record.cluster !== undefined && slotsInDoubt(record.cluster).size > 0
-      ? `Slots of the earlier run are still open, and clients can get errors until they are closed. This runs the rest of its plan with the present masters: ${resume}`
-      : `To run the rest of the earlier plan with the present masters: ${resume}`;
+      ? say`Slots of the earlier run are still open, and clients can get errors until they are closed. This runs the rest of its plan with the present masters: ${resume}`
+      : say`To run the rest of the earlier plan with the present masters: ${resume}`;
   }
   if (!record.hasJournal) return [];
   if (record.isOwnPlan) return howToResume(record);
-  return advised.flat().includes('--roll-back') ? howToContinue(run, record.left) : [];
+  return advised.some((command) => hasFlag(command, '--roll-back')) ? howToContinue(run, record.left) : [];
 }
 
-function afterStop(error: TribError, run: Run): HintPart[] {
+function afterStop(error: TribError, run: Run): Remedy[] {
   const { record, texts } = run;
   const { left, topology, plan } = record;
   // A plan for servers outside a cluster is not kept.
@@ -110,9 +120,9 @@ function cautionAfter(error: TribError, { cluster, hasMoved }: RunRecord): strin
 }
 
 /** "trib resume" alone would find the same conflict again. */
-function howToReplace(error: TribError, { record, session }: Run): HintPart[] {
+function howToReplace(error: TribError, { record, session }: Run): Remedy[] {
   const isMove = record.left.some(({ kind }) => kind === 'move-slots');
   if (!isMove || !(error instanceof KeysDiffer) || !error.mayReplace) return [];
-  const fix = commandLine`trib fix ${record.seeds()} --replace`;
+  const fix = advice`trib fix ${record.seeds()} --replace`;
   return howLines('To keep the values of the source', fix, session).map(asAlternative);
 }

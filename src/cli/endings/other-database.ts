@@ -1,14 +1,12 @@
 /** Adds to a refusal about databases the whole command line that works. */
 
-import { inMessage } from '../../core/advice.ts';
+import { type AdvisedCommand, type Remedy, say } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
-import type { HintPart } from '../../core/hint.ts';
 import { withoutCostlyApproval } from '../../core/next.ts';
-import { shellLine } from '../../core/shell-words.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import type { OtherLine } from '../../transfer/live/other-line.ts';
 import { otherLineOf } from '../../transfer/live/other-line.ts';
-import { sourceWords } from '../access/advised-access.ts';
+import { flagsOfSource } from '../access/advised-access.ts';
 import { sourceFlags, sourceTlsFlags } from '../flags/source.ts';
 import type { Session } from '../session.ts';
 import type { TypedFlag } from '../usage/typed-flags.ts';
@@ -38,29 +36,33 @@ const overwriting = ['replace', 'replace-target', 'allow-data-loss'];
 
 /** Returns other errors as they are. */
 export function withWorkingLine(error: unknown, copying: Copying, session: Session): unknown {
-  if (!(error instanceof TribError && error.parts.some(otherLineOf))) return error;
-  const hint = error.parts.map((part): HintPart => {
+  if (!(error instanceof TribError && error.remedies.some(otherLineOf))) return error;
+  const hint = error.remedies.map((part): Remedy => {
     const line = otherLineOf(part);
     if (line === undefined) return part;
-    const text = `${withPasswords(line.aim, session)}: ${commandOf(line, copying, session)}`;
-    return { text, role: part.role, isAsTyped: true };
+    const text = say`${withPasswords(line.aim, session)}: ${commandOf(line, copying, session)}`;
+    return { ...part, text, isAsTyped: true };
   });
-  return new TribError(error.code, error.message, { ...error.asCause, hint });
+  return new TribError(error.code, error.text, { ...error.asCause, hint });
 }
 
 function commandOf(
   { fromDb, toDb, keepsConsent }: OtherLine,
   { command, path, typed }: Copying,
   session: Session,
-): string {
+): AdvisedCommand {
   const { seeds, profile } = session.cluster;
   const urls = seeds.map((seed) => `redis://${formatAddress(seed)}/${toDb}`).join();
   const target = (profile?.database ?? 0) === toDb ? 'HOST:PORT' : urls;
   const { source } = session.sides;
-  const from = source === undefined ? ['--from', path ?? ''] : sourceWords(source, command !== 'import');
-  const sides = command === 'restore' ? [path ?? '', target] : [target, ...from];
+  const from =
+    source === undefined
+      ? [{ name: '--from', value: path ?? '' }]
+      : flagsOfSource(source, command !== 'import');
+  const operands = command === 'restore' ? [path ?? '', target] : [target];
   const omitted = keepsConsent ? replaced : [...replaced, ...overwriting];
-  const flags = typed.flatMap(({ name, words }) => (omitted.includes(name) ? [] : words));
-  const chosen = fromDb === undefined ? [] : ['--from-db', String(fromDb)];
-  return inMessage(shellLine(withoutCostlyApproval(['trib', command, ...sides, ...chosen, ...flags])));
+  const flags = typed.flatMap(({ name, flag }) => (omitted.includes(name) ? [] : flag));
+  const chosen = fromDb === undefined ? [] : [{ name: '--from-db', value: String(fromDb) }];
+  const all = [...(command === 'restore' ? [] : from), ...chosen, ...flags];
+  return withoutCostlyApproval({ program: 'trib', name: command, operands, flags: all });
 }

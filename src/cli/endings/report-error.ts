@@ -3,11 +3,12 @@
  * a password.
  */
 
-import { messageOf, type RunEnd, TribError } from '../../core/errors.ts';
+import { joinText, nothingChanged } from '../../core/advice.ts';
+import { messageOf, type RunEnd, TribError, wholeHint } from '../../core/errors.ts';
 import { escapeJsonControls } from '../../core/escape.ts';
-import { inBrief, nothingChanged } from '../../core/hint.ts';
+import { plainText, remediesFor, textFor } from '../../core/render.ts';
 import { shortestSecret } from '../../core/secrets.ts';
-import { hintWithAccess, messageWithAccess, plainMessage, type Sides } from '../access/advised-access.ts';
+import { readerOf, type Sides } from '../access/advised-access.ts';
 import type { CliDialect } from '../dialects/dialect.ts';
 import { areStreamsJoined, documentText, writeError } from '../process/standard-streams.ts';
 import type { OutputMode, Session } from '../session.ts';
@@ -49,8 +50,9 @@ export function failureOf(thrown: unknown, secrets: readonly string[], sides?: S
 }
 
 function errorWithAccess(error: TribError, sides: Sides): TribError {
-  const hint = error.hint === undefined ? undefined : hintWithAccess(error.parts, sides);
-  return new TribError(error.code, messageWithAccess(error.message, sides), { ...error.asCause, hint });
+  const reader = readerOf(sides);
+  const hint = remediesFor(reader, error.remedies);
+  return new TribError(error.code, textFor(reader, error.text), { ...error.asCause, hint });
 }
 
 /** inquirer throws this after Ctrl-C in a prompt. */
@@ -77,18 +79,18 @@ export async function reportFailure(
   names?: Session['names'],
 ): Promise<void> {
   const { error, state } = failure;
-  const { code, exitCode, message, hint, parts } = error;
+  const { code, exitCode, text, remedies } = error;
   process.exitCode = exitCode;
   if (mode !== 'human') return writeFailureData(failure, mode, exitCode);
   if (dialect !== undefined) writeRefusal(error, dialect);
   const { writeEnding, writeMessage } = await import('./write.ts');
   const mark = code === 'interrupted' ? undefined : 'error';
-  if (state === undefined) writeMessage(hint ? `${message}\n${hint}` : message, mark, names);
+  if (state === undefined) writeMessage(joinText([text, wholeHint(error) || []].flat()), mark, names);
   else
     writeEnding(
       arrange(
-        message,
-        process.stderr.isTTY ? inBrief(parts) : parts,
+        text,
+        process.stderr.isTTY ? remedies.flatMap((remedy) => remedy.brief ?? remedy) : remedies,
         error.data?.summary ?? state.data,
         error.reason,
       ),
@@ -100,8 +102,8 @@ export async function reportFailure(
 
 /** Ends the output of --json or --events. */
 export function writeFailureData(failure: Failure, mode: 'json' | 'events', exitCode: number): void {
-  const { code, message, hint, reason, node, retryable, next, data, changed } = failure.error;
-  const texts = { message: plainMessage(message), hint: hint && plainMessage(hint) };
+  const { code, text, hint, reason, node, retryable, next, data, changed } = failure.error;
+  const texts = { message: plainText(text), hint: hint && plainText(wholeHint(failure.error)) };
   const error = { code, exitCode, ...texts, reason, node, retryable, next, data };
   const json =
     mode === 'json'

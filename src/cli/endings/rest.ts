@@ -2,16 +2,16 @@
 
 import { seedsOf } from '../../cluster/remedies/remedy.ts';
 import type { Finished } from '../../context/events.ts';
-import { advice } from '../../core/advice.ts';
+import { type AdvisedCommand, advice, type Remedy, say, type Text } from '../../core/advice.ts';
 import { compareTexts } from '../../core/compare-texts.ts';
 import { counted } from '../../core/counted.ts';
-import type { HintPart } from '../../core/hint.ts';
 import { nextCommands } from '../../core/next.ts';
+import { remediesFor } from '../../core/render.ts';
 import { leavesJournal } from '../../move/journal/open.ts';
 import { hasTraits, operationTraits } from '../../plan/operation-traits.ts';
 import type { Step } from '../../plan/plan.ts';
 import { countMovedSlots } from '../../plan/slots-of-plan.ts';
-import { commandWithAccess, hintWithAccess } from '../access/advised-access.ts';
+import { lineWithAccess, readerOf } from '../access/advised-access.ts';
 import { isWorthResuming } from '../runs/left-of-plan.ts';
 import { unfinishedIn } from '../runs/meaning-of-run.ts';
 import { firstToResume } from '../runs/saved-plans.ts';
@@ -28,7 +28,7 @@ export interface Run {
 }
 
 /** The ending after a signal. `message`: what an exit at once leaves behind. */
-export function wordsOfStop(run: Run, left: readonly Step[], message = whatIsLeft(run, left)): Words {
+export function wordsOfStop(run: Run, left: readonly Step[], message: Text = whatIsLeft(run, left)): Words {
   return { message, hint: [howToContinue(run, left, 'To continue')[0] ?? seeCluster(run.record.seeds())] };
 }
 
@@ -59,12 +59,12 @@ export function reasonAndNext(run: Run, { outcome, ok }: Finished): Pick<Finishe
   if (words === undefined) return {};
   const { keyNames, refusals } = record.observed;
   const shortfall = keyNames.size > 0 ? 'keys-differ' : refusals > 0 ? 'failed' : 'cluster-unhealthy';
-  const next = nextCommands(words.message, hintWithAccess(words.hint, session.sides));
+  const next = nextCommands(words.message, remediesFor(readerOf(session.sides), words.hint));
   return { reason: isStopped ? 'interrupted' : shortfall, next };
 }
 
-export function howToResume(record: RunRecord): string {
-  return `To finish the move that was interrupted: ${advice`trib resume ${record.seeds()}`}`;
+export function howToResume(record: RunRecord): Text {
+  return say`To finish the move that was interrupted: ${advice`trib resume ${record.seeds()}`}`;
 }
 
 export function whatIsLeft({ record, texts }: Run, left: readonly Step[]): string {
@@ -76,24 +76,24 @@ export function whatIsLeft({ record, texts }: Run, left: readonly Step[]): strin
 }
 
 /** Empty if nothing is left. `aim`: the words before the command, if they are not the usual ones after an error. */
-export function howToContinue(run: Run, left: readonly Step[], aim?: string): HintPart[] {
+export function howToContinue(run: Run, left: readonly Step[], aim?: string): Remedy[] {
   const { record, session, texts } = run;
   if (texts?.repeat !== undefined && record.plan !== undefined)
-    return [{ text: texts.repeat.how(record.plan), role: 'step' }];
+    return [{ text: texts.repeat.how(record.plan) }];
   const words =
     record.planFile === undefined
       ? 'The plan was not saved, so the rest needs a new one. To close the open slots first'
       : (aim ?? 'To continue once the cause is removed');
   const lines = howLines(words, commandFor(run, left), session);
-  return lines.map((text) => ({ text, role: 'step', isPlain: aim === undefined }));
+  return lines.map((text) => ({ text, isPlain: aim === undefined }));
 }
 
 export function commandsToContinue(run: Run, left: readonly Step[]): string[] {
   const line = commandFor(run, left);
-  return line === undefined ? [] : [commandWithAccess(line, run.session.sides)];
+  return line === undefined ? [] : [lineWithAccess(line, run.session.sides)];
 }
 
-function commandFor({ record, texts }: Run, left: readonly Step[]): string | undefined {
+function commandFor({ record, texts }: Run, left: readonly Step[]): AdvisedCommand | undefined {
   const { plan, planFile: file, savedPlans } = record;
   if (plan === undefined || !canResume(record, left)) return undefined;
   const flags = texts?.resumeWords ?? [];

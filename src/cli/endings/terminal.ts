@@ -1,9 +1,9 @@
 /** Lays out an ending or an error for a terminal. Pure. */
 
 import { stripVTControlCharacters } from 'node:util';
-import { adviceIn, inMessage, isScriptLine, replaceAdvice } from '../../core/advice.ts';
+import { commandsIn, indentOf, linesOfText, type Text, textOfLines } from '../../core/advice.ts';
 import { sumOf } from '../../core/collections.ts';
-import { plainMessage } from '../access/advised-access.ts';
+import { plainText } from '../../core/render.ts';
 import type { Session } from '../session.ts';
 import { paragraph } from '../views/terminal/text.ts';
 import type { Ending } from './ending.ts';
@@ -17,22 +17,31 @@ const maxRows = 22;
 const labelWidth = 'Data: '.length;
 
 /** A message and its hint, or what has happened. `sign`: painted, for the first line. */
-export function messageLines(texts: readonly string[], sign: string, screen: Screen): string[] {
-  return (
-    texts
-      .flatMap((text) => text.split('\n'))
-      .filter((line) => line !== '')
-      // These marks are for scripts; on a terminal the colour replaces them.
-      .map((line) => line.replace(/^(?:\*\*\* |\[ERR\] )/, ''))
-      // Scripts and the names of keys are indented by four spaces.
-      .map((line) => (isScriptLine(line) ? line : (screen.names?.inProblem(line) ?? line)))
-      .flatMap((line, at) => {
-        // Lists and tables keep their spaces.
-        if (/^\s/.test(line) && line.length <= screen.width) return plainMessage(line);
-        const indent = Math.max(2, line.search(/\S/));
-        return paragraph(line, screen, at === 0 && sign !== '' ? { sign } : { indent });
-      })
-  );
+export function messageLines(texts: readonly Text[], sign: string, screen: Screen): string[] {
+  return texts
+    .flatMap(eachLine)
+    .map(withoutMark)
+    .map((line) => screen.names?.inProblem(line) ?? line)
+    .flatMap((line, at) => {
+      const [indent, whole] = [indentOf(linesOfText(line)[0] ?? []), plainText(line)];
+      // Lists and tables keep their spaces.
+      if (indent > 0 && whole.length <= screen.width) return whole;
+      return paragraph(line, screen, at === 0 && sign !== '' ? { sign } : { indent: Math.max(2, indent) });
+    });
+}
+
+/** Leaves out empty lines. */
+function eachLine(text: Text): Text[] {
+  const lines = linesOfText(text).map((line) => textOfLines([line]));
+  return lines.filter((line) => typeof line !== 'string' || line.trim() !== '');
+}
+
+/** These marks are for scripts; on a terminal the colour replaces them. */
+function withoutMark(line: Text): Text {
+  const [[first = '', ...rest] = []] = linesOfText(line);
+  return typeof first === 'string'
+    ? textOfLines([[first.replace(/^(?:\*\*\* |\[ERR\] )/, ''), ...rest]])
+    : line;
 }
 
 /**
@@ -64,8 +73,8 @@ export function countRows(lines: readonly string[], width: number): number {
 
 /** Undefined if nothing more may be left out. */
 function withoutLeast(ending: Ending): Ending | undefined {
-  const hasAdvice = (text: string): boolean => adviceIn(text).length > 0;
-  const lines = ending.happened.flatMap((text) => (hasAdvice(text) ? text : text.split('\n')));
+  const hasAdvice = (text: Text): boolean => commandsIn(text).length > 0;
+  const lines = ending.happened.flatMap((text) => (hasAdvice(text) ? text : eachLine(text)));
   const last = lines.findLastIndex((text) => !hasAdvice(text));
   return last < 1 || ending.reportsLoss ? undefined : { ...ending, happened: lines.toSpliced(last, 1) };
 }
@@ -73,10 +82,10 @@ function withoutLeast(ending: Ending): Ending | undefined {
 function layOut(ending: Ending, sign: string, screen: Screen): string[] {
   const sections = sectionsOf(ending).flatMap(({ label, texts }) => {
     const [first = '', ...others] = texts
+      .flatMap(linesOfText)
       // A command that ends its sentence gets a line of its own, to be copied.
-      .map((text) => replaceAdvice(text, (line, isLast) => `${isLast ? '\n' : ''}${inMessage(line)}`))
-      .flatMap((text) => text.split('\n'))
-      .filter((line) => line.trim() !== '')
+      .flatMap((line) => (typeof line.at(-1) === 'object' ? [line.slice(0, -1), line.slice(-1)] : [line]))
+      .flatMap((line) => eachLine({ lines: [line] }))
       .flatMap((line) => paragraph(line, screen, { indent: labelWidth }));
     return [screen.paint('bold', label) + first.slice(label.length), ...others];
   });

@@ -1,6 +1,7 @@
 /** Prints an ending or an error on standard error. */
 
-import { plainMessage } from '../access/advised-access.ts';
+import type { Text } from '../../core/advice.ts';
+import { asLines } from '../../core/render.ts';
 import { writeError } from '../process/standard-streams.ts';
 import type { Session } from '../session.ts';
 import { usualWidth } from '../session.ts';
@@ -24,13 +25,11 @@ function screenOf(
 }
 
 /** For a wrong command line, and for the errors of commands that only read. */
-export function writeMessage(text: string, mark: Mark | undefined, names?: Session['names']): void {
+export function writeMessage(text: Text, mark: Mark | undefined, names?: Session['names']): void {
   const screen = screenOf(names);
   const short = withShortLists(text, screen?.width);
   const isPlain = screen === undefined || mark === undefined;
-  writeError(
-    `${isPlain ? plainMessage(short) : messageLines([short], paintedSign(mark, screen), screen).join('\n')}\n`,
-  );
+  writeError(asLines(isPlain ? [short] : messageLines([short], paintedSign(mark, screen), screen)));
 }
 
 export function writeEnding(

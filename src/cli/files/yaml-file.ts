@@ -1,6 +1,7 @@
 /** Reads YAML as people save it. Errors name the line. */
 
 import type { Document, LineCounter, Node } from 'yaml';
+import { type Hint, say, type Text } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
 import { quotedInput } from '../../core/secrets.ts';
 import { withoutFullStop } from '../../core/sentence.ts';
@@ -110,8 +111,10 @@ export class YamlFile {
   }
 
   /** "cluster.yaml, line 7: ... ." */
-  wrong(at: number, what: string, hint = this.#format.hint): TribError {
-    return new TribError('usage', `${this.#name}, line ${this.#lines.linePos(at).line}: ${what}.`, { hint });
+  wrong(at: number, what: Text, hint: Hint = this.#format.hint): TribError {
+    return new TribError('usage', say`${this.#name}, line ${this.#lines.linePos(at).line}: ${what}.`, {
+      hint,
+    });
   }
 
   /** Adds the line to the TribError of a parser. */
@@ -120,7 +123,7 @@ export class YamlFile {
       return parse();
     } catch (error) {
       if (!(error instanceof TribError)) throw error;
-      throw this.wrong(at, withoutFullStop(error.message), hint ?? error.hint);
+      throw this.wrong(at, withoutFullStop(error.message), hint ?? error.remedies);
     }
   }
 

@@ -5,7 +5,8 @@
 
 import type { Command } from '@oclif/core/command';
 import { CommandHelp, Help } from '@oclif/core/help';
-import { commandLine } from '../../core/advice.ts';
+import { advice } from '../../core/advice.ts';
+import { commandLine } from '../../core/render.ts';
 import { changeFlags, localFlags } from '../flags/shared.ts';
 import { loadConfig } from '../oclif-config.ts';
 import { type HelpTopic, helpTopics } from './topics.ts';
@@ -86,7 +87,7 @@ class TribHelp extends Help {
       .sort((a, b) => rankOf(a) - rankOf(b));
     const topics = new Set(flags.flatMap((flag) => topicOf(flag) ?? []));
     const lines = examples.map(
-      (example) => `  $ ${this.render(String(example).replace('<%= command.id %>', id))}`,
+      (example) => `  $ ${this.render((example as string).replace('<%= command.id %>', id))}`,
     );
     const shown = process.stdout.isTTY ? lines.flatMap((line) => continued(line, this.opts.maxWidth)) : lines;
     const inExamples = lines.join(' ').split(' ');
@@ -94,7 +95,7 @@ class TribHelp extends Help {
       (flag) => isOwn(flag) || (!isGlobal(flag) && inExamples.includes(`--${flag.name}`)),
     );
     const more = [
-      [commandLine`trib help ${id}`, 'The description, and all flags.'],
+      [commandLine(advice`trib help ${id}`), 'The description, and all flags.'],
       ...(topics.size === 0 ? [] : [['trib help TOPIC', `Shared flags: ${[...topics].sort().join(', ')}.`]]),
     ];
     const sections = isFull
@@ -172,7 +173,7 @@ function rankOf(flag: Flag): number {
 
 function flagRow({ name, char, type, helpValue, options, allowNo, summary, default: usual }: Flag): string[] {
   const value = type === 'boolean' ? '' : ` ${helpValue ?? options?.join('|')}`;
-  const note = type === 'boolean' || usual === undefined ? '' : ` Default: ${usual}.`;
+  const note = type === 'boolean' || usual === undefined ? '' : ` Default: ${usual as string}.`;
   return [
     `${char === undefined ? '' : `-${char}, `}--${allowNo ? '[no-]' : ''}${name}${value}`,
     `${summary}${note}`,

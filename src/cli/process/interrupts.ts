@@ -5,6 +5,7 @@
  */
 
 import type { TribEvent } from '../../context/events.ts';
+import type { Text } from '../../core/advice.ts';
 import { exitCodes } from '../../core/errors.ts';
 import type { StopTexts } from '../views/output.ts';
 
@@ -62,7 +63,7 @@ interface InterruptsOptions {
   readonly texts: StopTexts | undefined;
   readonly show: (text: string) => void;
   /** Prints the ending before a second signal ends the process. */
-  readonly showEnd: (message: string) => void;
+  readonly showEnd: (message: Text) => void;
   /** Called before a signal ends the process at once. */
   readonly beforeExit?: (name: SignalName) => void;
 }

@@ -3,7 +3,7 @@
 import { chmodSync, existsSync, readFileSync, realpathSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { Document } from 'yaml';
-import { advice } from '../../core/advice.ts';
+import { advice, joinText, say, type Text } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
 import { reasonOf } from '../../core/file-errors.ts';
 import { folderOfTrib } from '../../core/home-folders.ts';
@@ -34,14 +34,14 @@ async function load<Result>(interpret: (file: YamlFile, path: string) => Result)
 }
 
 /** Leaves out faulty profiles, with a warning. Throws a TribError ("usage") if the file as a whole is wrong. */
-export function readProfiles(warn: (text: string) => void): Promise<Profile[]> {
+export function readProfiles(warn: (text: Text) => void): Promise<Profile[]> {
   return load((file, path) =>
     [...profilesIn(file).values()].flatMap((field) => {
       try {
         return profileAt(file, field, dirname(path));
       } catch (error) {
         if (!(error instanceof TribError)) throw error;
-        warn(`@${field.name} cannot be used: ${error.message}`);
+        warn(say`@${field.name} cannot be used: ${error.text}`);
         return [];
       }
     }),
@@ -61,12 +61,12 @@ export function readProfile(name: string): Promise<Profile> {
 export function noSuchProfile(name: string, names: readonly string[]): TribError {
   const meant = suggestionFor(name, [...names, 'local']);
   return new TribError('usage', `There is no profile ${quotedInput(name)} in ${profileFile()}.`, {
-    hint: [
+    hint: joinText([
       ...(meant === undefined ? [] : [`Did you mean ${profileWord(meant)}?`]),
       names.length === 0
-        ? `To add it: ${advice`trib profile add ${foreign(name) === name ? name : 'NAME'} HOST:PORT`}`
+        ? say`To add it: ${advice`trib profile add ${foreign(name) === name ? name : 'NAME'} HOST:PORT`}`
         : `Profiles: ${names.map(profileWord).join(', ')}.`,
-    ].join('\n'),
+    ]),
   });
 }
 

@@ -1,6 +1,6 @@
 /** Describes the cluster of `trib up` as the profile @local. */
 
-import { advice } from '../../core/advice.ts';
+import { advice, say } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
 import { foreign } from '../../core/secrets.ts';
 import { isRunning } from '../../local/process.ts';
@@ -47,7 +47,7 @@ export function localProfile(givenDir?: string): Profile {
   throw new TribError('connect', `No local cluster is running in ${foreign(dir)}.`, {
     hint:
       givenDir !== undefined
-        ? `To start one: ${advice`trib up --detach --dir ${foreign(dir) === dir ? dir : 'DIR'}`}`
-        : `If it has another folder, set TRIB_DIR to that. To start one: ${advice`trib up --detach`}`,
+        ? say`To start one: ${advice`trib up --detach --dir ${foreign(dir) === dir ? dir : 'DIR'}`}`
+        : say`If it has another folder, set TRIB_DIR to that. To start one: ${advice`trib up --detach`}`,
   });
 }

@@ -3,8 +3,8 @@
  * redis-cli answer. A missing answer is a usage error.
  */
 
+import { nothingChanged, type Text } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
-import { nothingChanged } from '../../core/hint.ts';
 import type { Session } from '../session.ts';
 import { printable } from '../views/style.ts';
 import { nextInputLine } from './input-lines.ts';
@@ -23,9 +23,9 @@ export class Asker {
   }
 
   /** Says why an answer is not taken. */
-  tell(reason: string): void {
-    if (this.#session.mode === 'human') this.#session.write(`${reason}\n`);
-    else this.#session.writeError(`${reason}\n`);
+  tell(reason: Text): void {
+    if (this.#session.mode === 'human') this.#session.print(reason);
+    else this.#session.printError(reason);
   }
 
   /** True for "yes", and on a terminal also for "y". */
@@ -66,7 +66,7 @@ export class Asker {
         return await parse(line);
       } catch (error) {
         if (!this.#session.canAsk || !(error instanceof TribError) || error.code !== 'usage') throw error;
-        this.tell(this.#session.dialect?.refusalFor(error)?.text ?? error.message);
+        this.tell(this.#session.dialect?.refusalFor(error)?.text ?? error.text);
       }
     }
   }

@@ -1,6 +1,8 @@
 /** Asks on a terminal for the cluster: the local one, a profile, or an address. */
 
+import type { Text } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
+import { asLines } from '../../core/render.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import { writeError } from '../process/standard-streams.ts';
 import { readProfiles } from '../profiles/file.ts';
@@ -38,12 +40,12 @@ function withoutPassword(text: string, isFinal: boolean): string {
 
 /** A broken file gets a warning, because the operator can still type an address. */
 async function knownClusters(): Promise<Profile[]> {
-  const warn = (text: string): void => writeError(`${text}\n`);
+  const warn = (text: Text): void => writeError(asLines([text]));
   const sources = [async () => findLocalProfile() ?? [], () => readProfiles(warn)];
   const found = sources.map((read) =>
     read().catch((error: unknown) => {
       if (!(error instanceof TribError)) throw error;
-      warn(error.message);
+      warn(error.text);
       return [];
     }),
   );

@@ -1,6 +1,6 @@
 /** Asks one question on a terminal. */
+import { nothingChanged } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
-import { nothingChanged } from '../../core/hint.ts';
 import { paintFor, plainPaint } from '../views/style.ts';
 
 /** Throws a TribError ("interrupted") after Ctrl-D, which inquirer would wait out for ever. */

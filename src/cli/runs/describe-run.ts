@@ -2,11 +2,10 @@
 
 import { nodeById, type Topology } from '../../cluster/model/topology.ts';
 import { seedsOf } from '../../cluster/remedies/remedy.ts';
-import { advice } from '../../core/advice.ts';
+import { advice, distinctAdvice, joinText, type Remedy, say, type Text } from '../../core/advice.ts';
 import { counted } from '../../core/counted.ts';
 import { roughly } from '../../core/duration.ts';
 import { TribError } from '../../core/errors.ts';
-import type { HintPart } from '../../core/hint.ts';
 import type { ReportedLoss } from '../../move/journal/losses.ts';
 import { toForget } from '../../move/journal/open.ts';
 import { refuseMoves } from '../../plan/obstacles.ts';
@@ -55,15 +54,11 @@ export function changesPassword({ steps }: Plan): boolean {
 }
 
 /** What a run has reported of lost keys, as a message and the advice that it gave. */
-export function reportOf(
-  run: EarlierRun,
-  losses: readonly ReportedLoss[],
-): { text: string; parts: HintPart[] } {
+export function reportOf(run: EarlierRun, losses: readonly ReportedLoss[]): { text: Text; parts: Remedy[] } {
   const first = `The ${nameOfRun(run)}, has reported this:`;
-  const parts = new Map(losses.flatMap((loss) => loss.parts).map((part) => [part.text, part]));
   return {
-    text: [first, ...new Set(losses.map(({ message }) => message))].join('\n'),
-    parts: [...parts.values()],
+    text: joinText([first, ...distinctAdvice(losses.map(({ message }) => message))]),
+    parts: distinctAdvice(losses.flatMap((loss) => loss.parts)),
   };
 }
 
@@ -78,20 +73,16 @@ export function refusalAfterLoss(
   const isLost = losses.some((loss) => loss.isLost);
   const summary = `Unknown. The earlier run has reported ${isLost ? 'a loss' : 'a possible loss'}. This run has changed and checked nothing.`;
   const aim = hasRest ? `finish that ${run.plan.operation}` : 'confirm that you have seen this';
-  return new TribError('unsafe', `This command repeats an earlier one. ${text}`, {
+  return new TribError('unsafe', say`This command repeats an earlier one. ${text}`, {
     data: { state: 'unknown', summary },
     reason: isLost ? 'keys-lost' : 'keys-in-doubt',
     unchanged: true,
-    hint: [...parts, `The command is refused until you ${aim}: ${advice`trib resume ${seeds}`}`],
+    hint: [...parts, say`The command is refused until you ${aim}: ${advice`trib resume ${seeds}`}`],
   });
 }
 
 /** Throws instead if the cluster has a problem, which has its own remedy. After that, the plan can go on. */
-export function refusalBesideStale(
-  run: EarlierRun,
-  reasons: readonly string[],
-  topology: Topology,
-): TribError {
+export function refusalBesideStale(run: EarlierRun, reasons: readonly Text[], topology: Topology): TribError {
   const moves = stepsOf(run.plan.steps, 'move-slots').flatMap((step) => {
     const [source, target] = [nodeById(topology, step.source.id), nodeById(topology, step.target.id)];
     return source && target ? { source, target } : [];
@@ -100,11 +91,11 @@ export function refusalBesideStale(
   const seeds = seedsOf(topology);
   const first = `There is an unfinished ${describeRun(run)}. Its plan no longer fits the cluster:`;
   const forget = `Only if you want a new ${run.plan.operation} like it, delete the saved plans of this cluster, with their reports and copies of keys`;
-  return new TribError('unsafe', [first, ...reasons].join('\n  '), {
+  return new TribError('unsafe', joinText([first, ...reasons], '\n  '), {
     reason: 'unfinished-run',
     unchanged: true,
     hint: [
-      `This checks the keys that it has left unchecked: ${advice`trib resume ${seeds}`}`,
+      say`This checks the keys that it has left unchecked: ${advice`trib resume ${seeds}`}`,
       toForget(forget, seeds),
     ],
   });

@@ -2,9 +2,9 @@
 
 import { countSlots, nodeById, slotHolders, type Topology } from '../../cluster/model/topology.ts';
 import { describeSplit } from '../../cluster/outages/broken-moves.ts';
-import { alternative, describeRemedies, type Remedy, seedsOf } from '../../cluster/remedies/remedy.ts';
+import { seedsOf } from '../../cluster/remedies/remedy.ts';
 import { note, type TribEvent, warning } from '../../context/events.ts';
-import { advice, commandLine } from '../../core/advice.ts';
+import { advice, asAlternative, type Remedy, say } from '../../core/advice.ts';
 import type { ReportedLoss } from '../../move/journal/losses.ts';
 import { unfinishedMove } from '../../move/journal/open.ts';
 import { splitShardsOf } from '../../move/recovery/plan-shards.ts';
@@ -68,15 +68,15 @@ export class EarlierRuns {
     const resume: Remedy = {
       action: 'run',
       text: 'Finish the move, and check its keys',
-      command: commandLine`trib resume ${seedsOf(topology)}`,
+      command: advice`trib resume ${seedsOf(topology)}`,
     };
     const findings = event.findings.map((finding) => {
       const { kind, slots, remedies: [fix] = [] } = finding;
       if (kind !== 'open-slots' || fix?.action !== 'run' || planned.within(slots).size < countSlots(slots))
         return finding;
       this.#hasAdvisedResume = true;
-      const remedies = [resume, alternative({ ...fix, text: 'Or finish only the open slots' })];
-      return { ...finding, remedies, cure: describeRemedies(remedies) };
+      const remedies = [resume, asAlternative({ ...fix, text: 'Or finish only the open slots' })];
+      return { ...finding, remedies, cure: remedies };
     });
     return { ...event, findings };
   }
@@ -97,7 +97,7 @@ export class EarlierRuns {
     if (latest === undefined) return [];
     const what =
       older.length === 0 ? `an unfinished ${describeRun(latest)}` : `${older.length + 1} unfinished plans`;
-    return [note(`This machine has ${what}. See ${advice`trib resume ${seedsOf(topology)} --dry-run`}`)];
+    return [note(say`This machine has ${what}. See ${advice`trib resume ${seedsOf(topology)} --dry-run`}`)];
   }
 
   /** A cluster can look healthy although a move has lost keys, or has split a shard. */
@@ -123,7 +123,7 @@ export class EarlierRuns {
       .filter(({ node }) => !isMember(node))
       .map(({ node }) =>
         warning(
-          `An unfinished run has removed ${nameOfRef(node)}, which may still have the keys of a master that is down. Before you give up any slot, see ${advice`trib check ${nameOfRef(node)}`}`,
+          say`An unfinished run has removed ${nameOfRef(node)}, which may still have the keys of a master that is down. Before you give up any slot, see ${advice`trib check ${nameOfRef(node)}`}`,
         ),
       );
   }
@@ -143,7 +143,7 @@ export class EarlierRuns {
     const others = this.#savedPlans.unfinished().filter(({ file }) => file !== ownFile);
     const steps = others.flatMap(({ plan }) => stepsOf(plan.steps, 'keep-rules'));
     if (!steps.some(({ masters }) => masters.some(({ id }) => nodeById(topology, id)))) return [];
-    const message = `Time series may lack their compaction rules, because an earlier run did not finish. Only its plan has them: ${advice`trib resume ${seedsOf(topology)}`}`;
+    const message = say`Time series may lack their compaction rules, because an earlier run did not finish. Only its plan has them: ${advice`trib resume ${seedsOf(topology)}`}`;
     return [warning(message)];
   }
 
@@ -153,7 +153,7 @@ export class EarlierRuns {
     if (topology === undefined || planned !== undefined) return [];
     const steps = this.#savedPlans.unfinished().flatMap(({ plan }) => stepsOf(plan.steps, 'delete-keys'));
     if (!steps.some(({ nodes }) => nodes.some(({ id }) => nodeById(topology, id)))) return [];
-    const message = `An earlier deletion did not finish, so masters or replicas may still have its keys. To see its plan: ${advice`trib resume ${seedsOf(topology)} --dry-run`}`;
+    const message = say`An earlier deletion did not finish, so masters or replicas may still have its keys. To see its plan: ${advice`trib resume ${seedsOf(topology)} --dry-run`}`;
     return [warning(message)];
   }
 }

@@ -2,6 +2,7 @@
 
 import type { Topology } from '../../cluster/model/topology.ts';
 import type { Finished, TribEvent } from '../../context/events.ts';
+import type { Text } from '../../core/advice.ts';
 import { counted } from '../../core/counted.ts';
 import { slotsAtTarget } from '../../plan/earlier/half-done.ts';
 import { operationTraits } from '../../plan/operation-traits.ts';
@@ -53,7 +54,7 @@ export function outputOfRest(
       : `Moved ${movedText(event)}, the rest of ${counted(all, 'slot')}, in`;
   };
   const shown = { ...terminal, ...(ofWhole && { preview }), ending, on: {}, showsRemaining: true };
-  const planned = (plan: Plan, topology: Topology): string[] | undefined =>
+  const planned = (plan: Plan, topology: Topology): Text[] | undefined =>
     plan.steps.some(isOwnWork) && !plan.steps.some(isRecoveryStep) && !isRepair(plan)
       ? pipe.planned?.(plan, topology)
       : undefined;

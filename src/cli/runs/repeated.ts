@@ -6,9 +6,10 @@
 import type { Topology } from '../../cluster/model/topology.ts';
 import { type TribEvent, warning } from '../../context/events.ts';
 import type { OperationOptions } from '../../context/options.ts';
+import type { Text } from '../../core/advice.ts';
 import type { Repeatable } from '../../engine/requests/take-up.ts';
 import { isContinued } from '../../plan/earlier/half-done.ts';
-import { messageWithAccess } from '../access/advised-access.ts';
+import { textWithAccess } from '../access/advised-access.ts';
 import { Runner, type Setup } from '../runner.ts';
 import type { Session } from '../session.ts';
 import { notice } from '../views/terminal/text.ts';
@@ -45,7 +46,7 @@ export async function operateOrContinue<Options extends OperationOptions>(
     }
     const { plan } = answer.run;
     await runner.takeUp(answer.run, outputOfRest(setup.output, isContinued(plan) ? plan : undefined));
-    say('note', answer.note, session);
+    tell('note', answer.note, session);
     return plan;
   };
   const repeatable: Repeatable = { findEarlier, planIsRequest: session.dialect !== undefined };
@@ -56,13 +57,13 @@ export async function operateOrContinue<Options extends OperationOptions>(
 }
 
 /** Programs get it among the notes of the run too. */
-function warnOf(text: string | undefined, session: Session): TribEvent[] {
+function warnOf(text: Text | undefined, session: Session): TribEvent[] {
   if (text === undefined) return [];
-  say('warning', text, session);
+  tell('warning', text, session);
   return session.mode === 'human' ? [] : [warning(text)];
 }
 
-function say(severity: 'note' | 'warning', text: string, session: Session): void {
-  const write = severity === 'note' && session.mode === 'human' ? session.write : session.writeError;
-  write(`${notice(severity, messageWithAccess(text, session.sides), session).join('\n')}\n`);
+function tell(severity: 'note' | 'warning', text: Text, session: Session): void {
+  const print = severity === 'note' && session.mode === 'human' ? session.print : session.printError;
+  print(...notice(severity, textWithAccess(text, session.sides), session));
 }

@@ -4,7 +4,7 @@ import type { ClientPool } from '../../client/pool.ts';
 import type { Topology } from '../../cluster/model/topology.ts';
 import { viewsOf } from '../../cluster/model/topology.ts';
 import { seedsOf } from '../../cluster/remedies/remedy.ts';
-import { advice } from '../../core/advice.ts';
+import { advice, say, type Text } from '../../core/advice.ts';
 import { filterAsync } from '../../core/collections.ts';
 import type { TribError } from '../../core/errors.ts';
 import { withNewcomers } from '../../engine/newcomers.ts';
@@ -36,7 +36,7 @@ export interface RepeatableLine {
 
 export type Answer =
   /** `replaces`: the file of a plan that is useless once the new one has succeeded. */
-  | { readonly is: 'first-run'; readonly warning?: string; readonly replaces?: string }
+  | { readonly is: 'first-run'; readonly warning?: Text; readonly replaces?: string }
   | { readonly is: 'repetition'; readonly run: EarlierRun; readonly note: string }
   | { readonly is: 'refuse'; readonly error: TribError };
 
@@ -81,9 +81,9 @@ function besideEarlierRun(
   { hasRest, isCumulative }: { readonly hasRest: boolean; readonly isCumulative: boolean },
 ): Answer {
   const resume = isCumulative
-    ? ` To finish the old one instead: ${advice`trib resume ${seedsOf(topology)}`}`
+    ? say` To finish the old one instead: ${advice`trib resume ${seedsOf(topology)}`}`
     : '';
-  const warning = `There is an unfinished ${describeRun(run)}. This run makes a new plan.${resume}`;
+  const warning = say`There is an unfinished ${describeRun(run)}. This run makes a new plan.${resume}`;
   // Only the plan knows which replicas it has barred from elections.
   const isUseless = !isCumulative && barredBy(run.plan, topology).length === 0;
   return { is: 'first-run', ...(hasRest && { warning }), ...(isUseless && { replaces: run.file }) };
@@ -102,7 +102,7 @@ export function refuseFileAfterLoss(file: string, plan: Plan, savedPlans = new S
 }
 
 /** Members that are half added are part of the plan. */
-async function whyUnfit(given: Plan, found: Topology, pool: ClientPool): Promise<string[]> {
+async function whyUnfit(given: Plan, found: Topology, pool: ClientPool): Promise<Text[]> {
   const saved = withNewIds(given, viewsOf(found));
   const topology = withSuccessions(await withNewcomers(saved, found, pool), saved);
   return whyStale(followFailovers(saved, topology), topology);

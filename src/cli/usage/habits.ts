@@ -1,6 +1,7 @@
 /** Knows what people type from the habits of other tools, and what they mean by it. Pure. */
+
 import { distance } from 'fastest-levenshtein';
-import { advice } from '../../core/advice.ts';
+import { advice, distinctAdvice, say, type Text } from '../../core/advice.ts';
 
 function inverted(table: Readonly<Record<string, string>>): ReadonlyMap<string, string> {
   return new Map(
@@ -97,24 +98,24 @@ const phrases = inverted({
 });
 
 /** The nearest command does more than these words ask for, so its name alone would be harmful advice. */
-const explanations = inverted({
-  [`${advice`trib down`} stops the cluster of trib up, and deletes its data unless it was started with --keep.\nTo stop a running command, press Ctrl-C or send it SIGTERM.`]:
-    'stop shutdown',
-  [`To stop the cluster of trib up and delete its data: ${advice`trib down --purge`}`]:
-    'destroy cluster:delete cluster:remove cluster:rm',
-  [`Stop or restart a single server with its supervisor. If it is a master, first run ${advice`trib failover`}.`]:
-    'node:stop node:restart node:shutdown',
-});
+const explanations = new Map(
+  Object.entries({
+    'stop shutdown': say`${advice`trib down`} stops the cluster of trib up, and deletes its data unless it was started with --keep.\nTo stop a running command, press Ctrl-C or send it SIGTERM.`,
+    'destroy cluster:delete cluster:remove cluster:rm': say`To stop the cluster of trib up and delete its data: ${advice`trib down --purge`}`,
+    'node:stop node:restart node:shutdown': say`Stop or restart a single server with its supervisor. If it is a master, first run ${advice`trib failover`}.`,
+  }).flatMap(([words, text]) => words.split(' ').map((word) => [word, text])),
+);
 
 /** Names the command for two words such as "node list", if there is one. */
-export function phraseHint(first: string, second = ''): string | undefined {
+export function phraseHint(first: string, second = ''): Text | undefined {
   const [one = '', other] = [first, second].map((word) => word.toLowerCase().replace(/(?<!u|^l)s$/, ''));
-  const lookUp = (table: typeof phrases) => table.get(`${one}:${other}`) ?? table.get(`${other}:${one}`);
+  const lookUp = <T>(table: ReadonlyMap<string, T>) =>
+    table.get(`${one}:${other}`) ?? table.get(`${other}:${one}`);
   const explanation = lookUp(explanations) ?? explanations.get(one);
   if (explanation !== undefined) return explanation;
   const meant = lookUp(phrases);
   if (meant === undefined || meant === `${first} ${second}`) return undefined;
-  return `Did you mean ${advice`trib ${meant.split(' ')}`}?`;
+  return say`Did you mean ${advice`trib ${meant.split(' ')}`}?`;
 }
 
 export function meantCommands(typed: string, known: readonly string[]): string[] {
@@ -159,13 +160,13 @@ export interface CommandForm {
 }
 
 /** Sentences for unknown flags. */
-export function flagHints(unknown: readonly string[], command: CommandForm): string[] {
+export function flagHints(unknown: readonly string[], command: CommandForm): Text[] {
   const meant = unknown.flatMap((flag) =>
     otherForm(flag, command) === undefined ? (meantFlag(flag, command.flags) ?? []) : [],
   );
   return [
     ...(meant.length === 0 ? [] : [`Did you mean ${meant.join(', ')}?`]),
-    ...new Set(unknown.flatMap((flag) => otherForm(flag, command) ?? [])),
+    ...distinctAdvice(unknown.flatMap((flag) => otherForm(flag, command) ?? [])),
   ];
 }
 
@@ -208,7 +209,7 @@ const falseFriends: readonly (readonly [usage: RegExp, flags: RegExp, hint: stri
 ];
 
 /** A sentence for a flag of other tools that has no counterpart with the same value. */
-function otherForm(flag: string, { flags, usage }: CommandForm): string | undefined {
+function otherForm(flag: string, { flags, usage }: CommandForm): Text | undefined {
   const friend = falseFriends.find(([command, pattern]) => command.test(usage) && pattern.test(flag));
   if (friend !== undefined) return friend[2];
   for (const [argument, pattern] of argumentFlags) {
@@ -216,9 +217,9 @@ function otherForm(flag: string, { flags, usage }: CommandForm): string | undefi
     if (name) return `Give ${name} as an argument, without ${flag}: trib ${usage}`;
   }
   if (/^(-o(json|yaml|wide)?|--output|--format)$/.test(flag) && flags.includes('--json'))
-    return `For output as JSON, use --json.\nUsage: trib ${usage}`;
+    return say`For output as JSON, use --json.\nUsage: trib ${usage}`;
   if (flag === '--fix' && usage.startsWith('check '))
-    return `To repair the cluster: ${advice`trib fix HOST:PORT`}`;
+    return say`To repair the cluster: ${advice`trib fix HOST:PORT`}`;
   if (flag === '--prefix' && flags.includes('--match')) return "For a prefix, use --match 'PREFIX*'.";
   if (['-f', '--force'].includes(flag) && flags.includes('--yes') && !flags.includes('--force'))
     return '--yes skips the confirmation. A refusal names the flag that overrides it, if there is one.';

@@ -103,7 +103,7 @@ export function warnOfStray(word: string | undefined, session: Session): void {
 /** Rethrows the error about the addresses of a command line, with a hint if there is such a word. */
 export function explainStray(error: unknown, word: string | undefined): never {
   if (word === undefined || isProfileName(word) || !(error instanceof TribError)) throw error;
-  throw new TribError(error.code, error.message, {
+  throw new TribError(error.code, error.text, {
     cause: error,
     hint: `--from takes one argument. ${severalValues}`,
   });

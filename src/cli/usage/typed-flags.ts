@@ -1,5 +1,7 @@
 /** Keeps the flags of a command line as they were typed, so that advice can repeat them. Pure. */
 
+import type { Flag } from '../../core/advice.ts';
+
 /** A part of a command line, as oclif has parsed it. */
 export type Token =
   | { readonly type: 'arg'; readonly input: string }
@@ -7,7 +9,7 @@ export type Token =
 
 export interface TypedFlag {
   readonly name: string;
-  readonly words: readonly string[];
+  readonly flag: Flag;
 }
 
 /** `own`: the flags that the command defines. Others are left out. */
@@ -18,6 +20,9 @@ export function ownFlagsIn(
   return tokens.flatMap((token) => {
     if (token.type !== 'flag' || own[token.flag] === undefined) return [];
     const { flag: name, input } = token;
-    return { name, words: own[name]?.type === 'boolean' ? [input] : [`--${name}`, input] };
+    return {
+      name,
+      flag: own[name]?.type === 'boolean' ? { name: input } : { name: `--${name}`, value: input },
+    };
   });
 }

@@ -1,8 +1,8 @@
 /** Repeats the typed command with a flag that a hint advises, and without passwords. */
 
+import { type AdvisedCommand, type Flag, hasFlag } from '../../core/advice.ts';
 import { withoutCostlyApproval } from '../../core/next.ts';
 import { foreign } from '../../core/secrets.ts';
-import { shellLine } from '../../core/shell-words.ts';
 import { splitAddresses } from '../../protocol/text/addresses.ts';
 import { ownFlagsIn, type Token } from './typed-flags.ts';
 
@@ -35,38 +35,36 @@ const secretValues = ['exec', 'set'];
 const omitted = ['pass', 'from-pass', 'json', 'events'];
 
 /** Undefined if the command lacks one of the `added` flags, or if a password would be left in the line. */
-export function lineWith(line: TypedLine, added: readonly string[], users: Users): string | undefined {
+export function lineWith(line: TypedLine, added: readonly Flag[], users: Users): AdvisedCommand | undefined {
   const defined = { ...line.baseFlags, ...line.ownFlags };
-  const names = flagNamesIn(added);
+  const names = added.map(({ name }) => name.slice(2));
   if (secretCommands.includes(line.command) || !names.every((name) => name in defined)) return undefined;
-  const placeholderOf = (name: string): string => {
-    const { helpValue } = defined[name] ?? {};
-    return typeof helpValue === 'string' && /^[A-Z_]+$/.test(helpValue) ? helpValue : 'VALUE';
+  const withPlaceholder = (flag: Flag): Flag => {
+    const { type, helpValue } = defined[flag.name.slice(2)] ?? {};
+    const value = typeof helpValue === 'string' && /^[A-Z_]+$/.test(helpValue) ? helpValue : 'VALUE';
+    return type === 'option' ? { ...flag, value } : flag;
   };
   const typed = ownFlagsIn(line.tokens, defined)
     .filter(({ name }) => !omitted.includes(name) && (!names.includes(name) || defined[name]?.multiple))
-    .flatMap(({ name, words }) => (secretValues.includes(name) ? [`--${name}`, placeholderOf(name)] : words));
+    .map(({ name, flag }) => (secretValues.includes(name) ? withPlaceholder(flag) : flag));
   const args = line.tokens.flatMap(({ type, input }) => (type === 'arg' ? input : []));
-  const kept = [...args, ...typed].map(withoutLogin);
-  if (kept.some((word) => foreign(word) !== word)) return undefined;
-  const last = names.at(-1) ?? '';
-  const value = added.at(-1) === `--${last}` && defined[last]?.type === 'option' ? [placeholderOf(last)] : [];
-  const logins = Object.entries(users).flatMap(([name, user]) =>
-    user !== undefined && name in defined && hasLogin([...args, ...typed]) && !kept.includes(`--${name}`)
-      ? [`--${name}`, user]
+  const words = [...args, ...typed.flatMap(({ value }) => value ?? [])];
+  if (words.map(withoutLogin).some((word) => foreign(word) !== word)) return undefined;
+  const hasLogin = words.some((word) => withoutLogin(word) !== word);
+  const logins = Object.entries(users).flatMap(([name, value]) =>
+    value !== undefined && name in defined && hasLogin && !hasFlag({ flags: typed }, `--${name}`)
+      ? { name: `--${name}`, value }
       : [],
   );
-  const words = ['trib', ...line.command.split(' '), ...kept, ...logins, ...added, ...value];
-  return shellLine(withoutCostlyApproval(words, added));
-}
-
-/** The names of the flags among these words, without their dashes. */
-export function flagNamesIn(words: readonly string[]): string[] {
-  return words.flatMap((word) => (word.startsWith('--') ? word.slice(2) : []));
-}
-
-function hasLogin(words: readonly string[]): boolean {
-  return words.some((word) => withoutLogin(word) !== word);
+  const [name = '', ...subcommand] = line.command.split(' ');
+  const flags = [
+    ...typed.map((flag) => (flag.value === undefined ? flag : { ...flag, value: withoutLogin(flag.value) })),
+    ...logins,
+    ...added.map((flag) => (flag.value === undefined ? withPlaceholder(flag) : flag)),
+  ];
+  const command = { program: 'trib', name, operands: [...subcommand, ...args.map(withoutLogin)], flags };
+  // Only the operator knows whether the volumes are separate.
+  return withoutCostlyApproval(command, names.includes('separate-volumes'));
 }
 
 function withoutLogin(word: string): string {

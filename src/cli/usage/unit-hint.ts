@@ -24,8 +24,8 @@ export function withUnitHint(
     return `--${name} ${value} means ${counted(Number(value), 'millisecond')}. For seconds, write --${name} ${value}s.`;
   });
   if (hints.length === 0) return failure;
-  const hint = [...hints, ...error.parts];
-  return { ...failure, error: new TribError(error.code, error.message, { ...error.asCause, hint }) };
+  const hint = [...hints, ...error.remedies];
+  return { ...failure, error: new TribError(error.code, error.text, { ...error.asCause, hint }) };
 }
 
 /** A step that has run out of time can also end as a plain failure. */

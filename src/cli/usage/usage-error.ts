@@ -5,7 +5,7 @@
 
 import { stripVTControlCharacters } from 'node:util';
 import type { Command } from '@oclif/core/command';
-import { advice } from '../../core/advice.ts';
+import { advice, joinText, say, type Text } from '../../core/advice.ts';
 import { messageOf, TribError } from '../../core/errors.ts';
 import { foreign, quotedInput } from '../../core/secrets.ts';
 import { NotAnAddress } from '../../protocol/text/addresses.ts';
@@ -88,32 +88,36 @@ export function translateUsageError(
     return translated;
   const refused = error instanceof NotAnAddress ? error.word : (action ?? translated.node);
   return refused === first
-    ? new TribError('usage', translated.message, { hint, cause: translated })
+    ? new TribError('usage', translated.text, { hint, cause: translated })
     : translated;
 }
 
 function reworded(error: unknown, commandId: string, command: Command.Class): unknown {
   const known = flagsOf(command);
-  const hint = `See: ${advice`trib ${commandId} --help`}`;
+  const hint = say`See: ${advice`trib ${commandId.split(' ')} --help`}`;
   if (error instanceof TribError && refusedFlagOf(error) !== undefined) {
-    return new TribError(error.code, withoutFrame(error.message), { hint: error.hint ?? hint, cause: error });
+    return new TribError(error.code, withoutFrame(error.message), {
+      hint: error.hint ? error.remedies : hint,
+      cause: error,
+    });
   }
   if (error instanceof NotAnAddress)
-    return new TribError('usage', error.message, {
-      hint: argumentHint(error.word, known) ?? error.hint,
+    return new TribError('usage', error.text, {
+      hint: argumentHint(error.word, known) ?? error.remedies,
       cause: error,
     });
   if (!isOfOclif(error)) return error;
   if ('flags' in error && Array.isArray(error.flags)) {
     const names = error.flags.map((flag) => foreign(String(flag).replace(/=.*$/s, '')));
     return new TribError('usage', `Unknown ${names.length === 1 ? 'flag' : 'flags'}: ${names.join(', ')}`, {
-      hint: [...flagHints(names, { flags: known, usage: String(command.usage ?? commandId) }), hint].join(
-        '\n',
-      ),
+      hint: joinText([
+        ...flagHints(names, { flags: known, usage: String(command.usage ?? commandId) }),
+        hint,
+      ]),
     });
   }
   if (error.message.startsWith('Unexpected argument') && known.includes('--dir')) {
-    const other = commandId === 'status' ? `For any other cluster: ${advice`trib check HOST:PORT`}` : hint;
+    const other = commandId === 'status' ? say`For any other cluster: ${advice`trib check HOST:PORT`}` : hint;
     const message = `trib ${commandId} takes no arguments: it works on a cluster on this machine, whose folder --dir names.`;
     return new TribError('usage', message, { hint: other });
   }
@@ -127,7 +131,7 @@ function flagsOf({ baseFlags, flags }: Command.Class): string[] {
     .map((name) => `--${name}`);
 }
 
-function withoutFrame(message: string): string {
+function withoutFrame(message: string): Text {
   const text = stripVTControlCharacters(message)
     .replace(/^Parsing --\S+\s+/, '')
     .replace(/\s*See more help with --help$/, '')
@@ -143,7 +147,7 @@ function withoutFrame(message: string): string {
     )
     .trim();
   const [, aboutFlags] = /^The following errors? occurred:\s+(.*)$/s.exec(text) ?? [];
-  return aboutFlags === undefined ? text : aboutFlags.split(/\n\s*/).map(aboutTwoFlags).join('\n');
+  return aboutFlags === undefined ? text : joinText(aboutFlags.split(/\n\s*/).map(aboutTwoFlags));
 }
 
 /** Rewords oclif's errors about flags that exclude or need each other, without their values. */

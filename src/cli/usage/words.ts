@@ -1,5 +1,6 @@
 /** Checks the arguments of a command: that none is missing or left over. */
 
+import { joinText } from '../../core/advice.ts';
 import { counted } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
@@ -33,7 +34,7 @@ export function refuseFlags(names: readonly string[], given: ReadonlySet<string>
 /** With `cluster`, the error says what was taken for it: that argument may have been meant as the missing one. */
 export function wrongWords(message: string, usage: string, cluster?: NamedCluster): TribError {
   const lines = [...(cluster === undefined ? [] : howUnderstood(cluster)), `Usage: trib ${usage}`];
-  return new TribError('usage', message, { hint: lines.join('\n') });
+  return new TribError('usage', message, { hint: joinText(lines) });
 }
 
 function howUnderstood({ seeds, profile, origin, answer }: NamedCluster): string[] {

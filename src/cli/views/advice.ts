@@ -1,7 +1,7 @@
 /** Selects the findings and remedies that terminals, pipes and `trib watch` show. */
+
 import type { Finding } from '../../cluster/findings/finding.ts';
-import type { Remedy } from '../../cluster/remedies/remedy.ts';
-import { describeRemedy } from '../../cluster/remedies/remedy.ts';
+import { adviceKey, describeRemedy, type Remedy, say, type Text } from '../../core/advice.ts';
 import { groupBy } from '../../core/collections.ts';
 
 /** The findings that no other one explains. */
@@ -13,7 +13,10 @@ export function rootFindings<T extends { readonly kind: string; readonly causedB
 
 /** Causes of the same kind with the same remedies are one problem. Its first finding has the remedies to show. */
 export function byProblem<T extends Finding>(findings: readonly T[]): [T, ...T[]][] {
-  const groups = groupBy(rootFindings(findings), ({ kind, cure, message }) => `${kind} ${cure ?? message}`);
+  const groups = groupBy(
+    rootFindings(findings),
+    ({ kind, cure, message }) => `${kind} ${adviceKey(cure ?? message)}`,
+  );
   const given: Remedy[] = [];
   return [...groups.values()].map(([first, ...others]) => {
     const remedies = first.remedies?.flatMap((remedy) => {
@@ -30,12 +33,15 @@ function unlessGiven(remedy: Remedy, given: readonly Remedy[]): Remedy[] {
   const { command, ...rest } = remedy;
   if (command === undefined || remedy.discards !== undefined) return [remedy];
   if (remedy.action === 'list')
-    return given.some((one) => one.command === command && one.text === remedy.text) ? [] : [remedy];
-  const isRepeated = given.findLast((one) => one.command !== undefined)?.command === command;
-  return [isRepeated ? { ...rest, text: `${remedy.text} (same command as above)` } : remedy];
+    return given.some((one) => adviceKey(describeRemedy(one)) === adviceKey(describeRemedy(remedy)))
+      ? []
+      : [remedy];
+  const isRepeated =
+    adviceKey(given.findLast((one) => one.command !== undefined)?.command) === adviceKey(command);
+  return [isRepeated ? { ...rest, text: say`${remedy.text} (same command as above)` } : remedy];
 }
 
-/** A sentence for each remedy, with its command between backquotes. */
-export function adviceOf({ remedies, cure }: Pick<Finding, 'remedies' | 'cure'>): string[] {
-  return remedies?.map(describeRemedy) ?? (cure === undefined ? [] : [cure]);
+/** Returns a sentence for each remedy. */
+export function adviceOf({ remedies, cure }: Pick<Finding, 'remedies' | 'cure'>): Text[] {
+  return (remedies ?? cure ?? []).map(describeRemedy);
 }

@@ -6,8 +6,8 @@
 import type { Finding, FindingKind } from '../../cluster/findings/finding.ts';
 import { listNodes } from '../../cluster/findings/finding.ts';
 import { inOrder, nameOfNode, slotHolders, type Topology } from '../../cluster/model/topology.ts';
-import { describeRemedy } from '../../cluster/remedies/remedy.ts';
 import { openSlotsOf } from '../../cluster/slots/replica-slots.ts';
+import { describeRemedy, say, type Text } from '../../core/advice.ts';
 import { SLOT_COUNT } from '../../protocol/slots/key-slot.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
@@ -15,7 +15,7 @@ import { byProblem } from './advice.ts';
 import { labelled } from './marks.ts';
 import { nodeLines } from './node-lines.ts';
 
-export function checkLines(topology: Topology, findings: readonly Finding[], showsNodes = true): string[] {
+export function checkLines(topology: Topology, findings: readonly Finding[], showsNodes = true): Text[] {
   const has = (kind: FindingKind): boolean => findings.some((finding) => finding.kind === kind);
   const reachable = inOrder(topology).filter(({ view }) => view !== undefined);
   return [
@@ -44,15 +44,15 @@ function coverageLine(topology: Topology, hasUncovered: boolean): string {
 }
 
 /** The remedies of errors and warnings, in the order in which to act. Each command has a line of its own. */
-export function remedyLines(findings: readonly Finding[]): string[] {
+export function remedyLines(findings: readonly Finding[]): Text[] {
   const advised = findings.filter(
     ({ kind, severity, cure }) => cure !== undefined && (severity !== 'note' || kind === 'not-in-cluster'),
   );
   const lines = byProblem(advised).flatMap((group) => [
     ...group.map(({ message }) => message),
     ...(group[0].remedies ?? []).flatMap(({ command, ...remedy }) => [
-      `  - ${describeRemedy(remedy)}`,
-      ...(command === undefined ? [] : [`      ${command}`]),
+      say`  - ${describeRemedy(remedy)}`,
+      ...(command === undefined ? [] : [say`      ${command}`]),
     ]),
   ]);
   return lines.length === 0 ? [] : ['>>> What to do, in this order', ...lines];

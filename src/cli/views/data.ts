@@ -6,6 +6,7 @@ import { type ClusterNode, countSlots, inOrder, type Topology } from '../../clus
 import { nameOfPlace } from '../../cluster/placement/master-spread.ts';
 import { migrationsIn } from '../../cluster/slots/migrations.ts';
 import type { TribEvent } from '../../context/events.ts';
+import { type ShownEvent, shownEvent } from '../../context/shown-events.ts';
 import { formatRanges } from '../../protocol/slots/slot-set.ts';
 import { eventHead } from './event-head.ts';
 import { groupData } from './group/data.ts';
@@ -66,11 +67,10 @@ export function clusterData(topology: Topology, nodes?: ClusterNode[]): Record<s
 
 /** One line of NDJSON, without the line break. */
 export function eventLine(event: TribEvent): string {
-  return JSON.stringify({ ...eventHead(), ...dataOf(event) });
+  return JSON.stringify({ ...eventHead(), ...dataOf(shownEvent(event)) });
 }
 
-function dataOf(event: TribEvent): object {
-  if (event.type === 'preflight') return { ...event, routine: undefined };
+function dataOf(event: ShownEvent): object {
   if ('topology' in event) return { ...event, topology: undefined, ...clusterData(event.topology) };
   return 'group' in event ? { ...event, group: undefined, ...groupData(event.group) } : event;
 }

@@ -3,9 +3,10 @@
 import { describeImpact } from '../../cluster/outages/impact.ts';
 import { outlookOf } from '../../cluster/outages/outlook.ts';
 import type { Finished, TribEvent } from '../../context/events.ts';
+import { type ShownEvent, shownAccount, shownEvent, shownFinding } from '../../context/shown-events.ts';
 import { addAccounts } from '../../engine/outcome/accounts.ts';
 import { planData } from '../../plan/plan-file.ts';
-import type { Account, Preflight } from '../../plan/reports.ts';
+import type { Account } from '../../plan/reports.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import { type Session, writeJson } from '../session.ts';
 import { clusterData } from './data.ts';
@@ -15,7 +16,7 @@ import type { Output, View } from './output.ts';
 type ListName = 'replies' | 'files' | 'restarted' | 'notes' | 'differing';
 
 export class JsonView implements View {
-  readonly reports: { preflight?: Preflight; account?: Account; deletion?: object; keys?: object } = {};
+  readonly reports: { preflight?: object; account?: object; deletion?: object; keys?: object } = {};
   readonly #session: Session;
   readonly #output: Output;
   readonly #document = {};
@@ -27,6 +28,7 @@ export class JsonView implements View {
     notes: [],
     differing: [],
   };
+  #account: Account | undefined;
   #movesSlots = false;
 
   constructor(session: Session, output: Output) {
@@ -34,14 +36,18 @@ export class JsonView implements View {
     this.#session = session;
   }
 
-  show(event: TribEvent): void {
-    Object.assign(this.#document, fieldsOf(event));
+  show(given: TribEvent): void {
+    const event = shownEvent(given);
+    Object.assign(this.#document, fieldsOf(given));
     const [list, item] = itemOf(event) ?? [];
     if (list !== undefined) this.#lists[list].push(item);
     if (event.type === 'planned')
       this.#movesSlots = event.plan.steps.some(({ kind }) => kind === 'move-slots');
     if (event.type === 'preflight') this.reports.preflight = { results: event.results, memory: event.memory };
-    if (event.type === 'accounted') this.reports.account = addAccounts(this.reports.account, event);
+    if (given.type === 'accounted') {
+      this.#account = addAccounts(this.#account, given);
+      this.reports.account = shownAccount(this.#account);
+    }
     if (event.type === 'deletion-ended') this.reports.deletion = withoutType(event);
     if (event.type === 'keys-settled') this.reports.keys = withoutType(event);
     if (event.type === 'finished') this.#end(event);
@@ -80,13 +86,13 @@ function fieldsOf(event: TribEvent): object {
         impact: describeImpact(topology, findings),
         outlook: outlookOf(topology, findings),
         ...clusterData(topology),
-        findings,
+        findings: findings.map(shownFinding),
       };
     }
     case 'group-surveyed':
       return groupData(event.group);
     case 'group-checked':
-      return { ...groupData(event.group), findings: event.findings };
+      return { ...groupData(event.group), findings: event.findings.map(shownFinding) };
     case 'planned':
       return { plan: planData(event.plan), cost: event.cost };
     case 'plan-saved':
@@ -120,7 +126,7 @@ function fieldsOf(event: TribEvent): object {
 }
 
 /** What an event adds to a list of the document. */
-function itemOf(event: TribEvent): [ListName, object] | undefined {
+function itemOf(event: ShownEvent): [ListName, object] | undefined {
   switch (event.type) {
     case 'replied':
       return ['replies', { host: event.node.host, port: event.node.port, ok: event.ok, reply: event.reply }];
@@ -139,6 +145,6 @@ function itemOf(event: TribEvent): [ListName, object] | undefined {
   }
 }
 
-function withoutType({ type: _, ...fields }: TribEvent): object {
+function withoutType({ type: _, ...fields }: Pick<TribEvent, 'type'>): object {
   return fields;
 }

@@ -6,45 +6,61 @@
 import { createHash } from 'node:crypto';
 import { readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { advicePattern, inMessage } from '../../core/advice.ts';
+import {
+  type AdvisedCommand,
+  isVerbatim,
+  type Line,
+  linesOfText,
+  mapCommands,
+  mapWords,
+  say,
+  type Text,
+  textOfLines,
+} from '../../core/advice.ts';
 import { unlessSystemError } from '../../core/expected-errors.ts';
 import { folderOfTrib } from '../../core/home-folders.ts';
 import { makeFolder } from '../../core/make-folder.ts';
-import { shellLine, wordsOfLine } from '../../core/shell-words.ts';
+import { plainText } from '../../core/render.ts';
 import { shortList } from '../../core/short-list.ts';
 import { parseRanges } from '../../plan/slot-ranges.ts';
 import { listRanges } from '../../protocol/slots/slot-set.ts';
-import { plainMessage } from '../access/advised-access.ts';
 import { unlessWrong } from '../usage/usage-error.ts';
 import { printable } from './style.ts';
 
 const keptMs = 30 * 24 * 3600 * 1000;
 
-const slotList = String.raw`(?<![\w:.,-])\d+(?:-\d+)?(?:,\d+(?:-\d+)?){3,}(?![\w-])`;
-/** As `keyLines` writes it. */
-const keyList = /((?:\n {4}- .*)+)(?:\n {4}and (\d+) more)?/g;
+const slotList = /(?<![\w:.,-])\d+(?:-\d+)?(?:,\d+(?:-\d+)?){3,}(?![\w-])/g;
 
 /** `width`: of the terminal. A pipe keeps a line for each key, as scripts expect of redis-cli. */
-export function shortenLists(text: string, width: number | undefined): string {
-  const pattern = new RegExp(`${advicePattern}|\\n {4}- .*|(${slotList})`, 'g');
-  const short = text.replace(pattern, (found, command?: string, list?: string) => {
-    if (command !== undefined) return inMessage(withRangeFile(command));
-    return list === undefined ? found : shortenSlots(list);
-  });
-  if (width === undefined) return short;
-  return short.replace(
-    keyList,
-    (_, lines: string, more = '0') =>
-      `\n    ${keysInOneLine(lines.split('\n    - ').slice(1), Number(more), width - 4)}`,
+export function shortenLists(text: Text, width: number | undefined): Text {
+  const short = mapCommands(
+    mapWords(text, (words) => words.replace(slotList, shortenSlots)),
+    withRangeFile,
   );
+  return width === undefined ? short : withKeysInOneLine(short, width);
+}
+
+/** Finds the lists as `keyLines` lays them out. */
+function withKeysInOneLine(text: Text, width: number): Text {
+  const lines: Line[] = [];
+  const names: string[] = [];
+  for (const line of [...linesOfText(text), []]) {
+    const [, name, more] =
+      (isVerbatim(line) && /^ {4}(?:- (.*)|and (\d+) more)$/s.exec(line[0] as string)) || [];
+    const endsList = name === undefined && names.length > 0;
+    if (endsList) lines.push([`    ${keysInOneLine(names.splice(0), Number(more ?? 0), width - 4)}`]);
+    if (name !== undefined) names.push(name);
+    else if (!endsList || more === undefined) lines.push(line);
+  }
+  return textOfLines(lines.slice(0, -1));
 }
 
 /** The same with a last line that names the file. Nothing is left out if that cannot be written. */
-export function withShortLists(text: string, width: number | undefined): string {
+export function withShortLists(text: Text, width: number | undefined): Text {
   const short = shortenLists(text, width);
-  if (!lacksPartOf(text, short)) return short;
-  const reference = saveFullText(plainMessage(text));
-  return reference === undefined ? text : `${short}\n${reference}`;
+  if (!lacksPartOf(plainText(text), plainText(short))) return short;
+  const reference = saveFullText(plainText(text));
+  return reference === undefined ? text : say`${short}\n${reference}`;
 }
 
 /** False if lists have only been put on one line. */
@@ -56,12 +72,13 @@ function shortenSlots(list: string): string {
   return unlessWrong(() => listRanges(parseRanges(list))) ?? list;
 }
 
-function withRangeFile(command: string): string {
-  const words = wordsOfLine(command);
-  const at = words.indexOf('--range');
-  const list = words[at + 1] ?? '';
-  const file = words[1] === 'restore' && at > 0 && shortenSlots(list) !== list && save(list, 'slots');
-  return file ? shellLine(words.toSpliced(at, 2, '--range-file', file)) : command;
+function withRangeFile(command: AdvisedCommand): AdvisedCommand {
+  const at = command.flags.findIndex(({ name }) => name === '--range');
+  const list = command.flags[at]?.value ?? '';
+  const file = command.name === 'restore' && at >= 0 && shortenSlots(list) !== list && save(list, 'slots');
+  return file
+    ? { ...command, flags: command.flags.with(at, { name: '--range-file', value: file }) }
+    : command;
 }
 
 function keysInOneLine(names: readonly string[], unnamed: number, width: number): string {

@@ -1,5 +1,5 @@
 /** Marks a line as a success, a note, a warning or an error: by a word in a pipe, by a coloured sign on a terminal. */
-import { plainMessage } from '../access/advised-access.ts';
+import { say, type Text } from '../../core/advice.ts';
 import type { Session } from '../session.ts';
 
 const words = { done: '[OK]', note: '[NOTE]', warning: '[WARNING]', error: '[ERR]' };
@@ -8,26 +8,26 @@ export const markColours = { done: 'green', note: 'cyan', warning: 'yellow', err
 
 export type Mark = keyof typeof words;
 
-export function labelled(mark: Mark, text: string): string {
-  return `${words[mark]} ${plainMessage(text)}`;
+export function labelled(mark: Mark, text: Text): Text {
+  return say`${words[mark]} ${text}`;
 }
 
 export function paintedSign(mark: Mark, { paint, signs }: Pick<Session, 'paint' | 'signs'>): string {
   return paint(markColours[mark], signs[mark]);
 }
 
-export function withNames(mark: Mark, text: string, { names }: Pick<Session, 'names'>): string {
+export function withNames(mark: Mark, text: Text, { names }: Pick<Session, 'names'>): Text {
   return (mark === 'warning' || mark === 'error' ? names?.inProblem(text) : names?.inText(text)) ?? text;
 }
 
 /** The line is not wrapped. */
-export function marked(mark: Mark, text: string, session: Session): string {
+export function marked(mark: Mark, text: Text, session: Session): Text {
   return session.isTerminal
-    ? `${paintedSign(mark, session)} ${plainMessage(withNames(mark, text, session))}`
+    ? say`${paintedSign(mark, session)} ${withNames(mark, text, session)}`
     : labelled(mark, text);
 }
 
 /** For warnings outside the events of an operation. They go to standard error in every mode. */
-export function writeWarning(text: string, session: Session): void {
-  session.writeError(`${marked('warning', text, session)}\n`);
+export function writeWarning(text: Text, session: Session): void {
+  session.printError(marked('warning', text, session));
 }

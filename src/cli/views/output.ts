@@ -3,6 +3,7 @@
 import type { Finding } from '../../cluster/findings/finding.ts';
 import type { Topology } from '../../cluster/model/topology.ts';
 import type { Finished, TribEvent } from '../../context/events.ts';
+import type { Text } from '../../core/advice.ts';
 import type { Plan, Step } from '../../plan/plan.ts';
 import type { Session } from '../session.ts';
 import type { Column } from './terminal/columns.ts';
@@ -37,7 +38,7 @@ export interface StopTexts {
   /** After the first signal. */
   readonly stopping: string;
   /** After the second signal, which ends the process at once. */
-  readonly stopped: string;
+  readonly stopped: Text;
   /** Further arguments for the command that continues the plan. */
   readonly resumeWords?: readonly string[];
   /** For an operation that is continued by repeating its command. Its refusals say themselves whether that helps. */
@@ -48,14 +49,10 @@ export type EventOf<Type extends TribEvent['type']> = Extract<TribEvent, { type:
 
 /** The lines for events, by their type. Undefined: the default lines. */
 export type EventLines = {
-  readonly [Type in TribEvent['type']]?: (event: EventOf<Type>, session: Session) => string[] | undefined;
+  readonly [Type in TribEvent['type']]?: (event: EventOf<Type>, session: Session) => Text[] | undefined;
 };
 
-export function linesFor(
-  event: TribEvent,
-  on: EventLines | undefined,
-  session: Session,
-): string[] | undefined {
+export function linesFor(event: TribEvent, on: EventLines | undefined, session: Session): Text[] | undefined {
   // The compiler cannot tell that the event fits the function of its own type.
   return on?.[event.type]?.(event as never, session);
 }
@@ -63,10 +60,10 @@ export function linesFor(
 /** Lines for pipes have no colours. */
 export interface PipeOutput {
   /** Undefined: the list of steps. */
-  planned?(plan: Plan, topology: Topology): string[] | undefined;
+  planned?(plan: Plan, topology: Topology): Text[] | undefined;
   /** `first`: no step of this kind has started before. Undefined: the default line. */
-  stepStarted?(step: Step, first: boolean): string[] | undefined;
-  finished?(event: Finished, seen: Seen, session: Session): string[];
+  stepStarted?(step: Step, first: boolean): Text[] | undefined;
+  finished?(event: Finished, seen: Seen, session: Session): Text[];
   /** The last line of a success, after "[OK]". */
   readonly success?: string;
   /** Creates a formatter that returns the text to append to the current line after an event. */

@@ -4,10 +4,10 @@ import type { Finding } from '../../cluster/findings/finding.ts';
 import { describeImpact } from '../../cluster/outages/impact.ts';
 import { outlookOf } from '../../cluster/outages/outlook.ts';
 import type { Finished, TribEvent } from '../../context/events.ts';
-import { nothingChanged } from '../../core/hint.ts';
+import { mapWords, nothingChanged, type Text } from '../../core/advice.ts';
 import { describeStep, type Plan, type Step } from '../../plan/plan.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
-import { withOptionNames } from '../dialects/option-names.ts';
+import { readerOf } from '../access/advised-access.ts';
 import type { Session } from '../session.ts';
 import { checkLines } from './check-lines.ts';
 import { groupCheckLines } from './group/lines.ts';
@@ -24,7 +24,7 @@ const maxDots = 100;
 function rawText(reply: unknown, delimiter = '\n'): string {
   return Array.isArray(reply)
     ? reply.map((item) => rawText(item, delimiter)).join(delimiter)
-    : String(reply ?? '');
+    : String((reply as string | null) ?? '');
 }
 
 export class PipeView implements View {
@@ -41,7 +41,7 @@ export class PipeView implements View {
   readonly #retries = new Set<string>();
   #plan: Plan | undefined;
   /** The [OK] of an import or a restore, which is printed only after the keys were verified. */
-  #success: string[] = [];
+  #success: Text[] = [];
 
   constructor(session: Session, output: Output) {
     this.#session = session;
@@ -119,10 +119,10 @@ export class PipeView implements View {
     this.#lineIsOpen = false;
   }
 
-  #print(...lines: readonly string[]): void {
+  #print(...lines: readonly Text[]): void {
     if (lines.length === 0) return;
     this.pause();
-    this.#session.write(`${lines.join('\n')}\n`);
+    this.#session.print(...lines);
   }
 
   #append(text: string): void {
@@ -144,7 +144,7 @@ export class PipeView implements View {
     this.#print(...checkLines(topology, findings, !this.#lines.checksQuietly));
   }
 
-  #replied({ node, ok, reply }: TribEvent & { type: 'replied' }, own: readonly string[] | undefined): void {
+  #replied({ node, ok, reply }: TribEvent & { type: 'replied' }, own: readonly Text[] | undefined): void {
     this.#replies[ok ? 'ok' : 'failed']++;
     if (own === undefined)
       this.#session.writeData(
@@ -183,11 +183,9 @@ export class PipeView implements View {
     }
   }
 
-  #printPlan(lines: readonly string[]): void {
-    const { typedLine } = this.#session.sides;
-    this.#print(
-      ...lines.map((line) => (typedLine?.isTranslated ? withOptionNames(line, typedLine.command) : line)),
-    );
+  #printPlan(lines: readonly Text[]): void {
+    const { words } = readerOf(this.#session.sides);
+    this.#print(...lines.map((line) => mapWords(line, words)));
   }
 }
 

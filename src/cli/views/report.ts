@@ -1,9 +1,12 @@
 /** Shows an operation whose result is one event: as tables, as a JSON document or as events. Notes go to standard error. */
+
 import type { TribEvent } from '../../context/events.ts';
+import { eventFor } from '../../context/shown-events.ts';
 import { counted } from '../../core/counted.ts';
 import { exitCodes } from '../../core/errors.ts';
+import { rendered } from '../../core/render.ts';
 import type { Unavailable } from '../../plan/load-reports.ts';
-import { eventWithAccess } from '../access/advised-access.ts';
+import { readerOf } from '../access/advised-access.ts';
 import { type Session, writeJson } from '../session.ts';
 import { eventLine } from './data.ts';
 import { marked } from './marks.ts';
@@ -19,12 +22,12 @@ export async function showReport<Type extends TribEvent['type']>(
 ): Promise<void> {
   const [report, notes] = [{}, [] as object[]];
   for await (const given of events) {
-    const event = eventWithAccess(given, session.sides);
+    const event = eventFor(readerOf(session.sides), given);
     if (event.type === 'finished' && !event.ok) process.exitCode = exitCodes.failed;
-    if (session.mode === 'events') session.write(`${eventLine(event)}\n`);
+    if (session.mode === 'events') session.print(eventLine(event));
     else if (event.type === type && session.mode === 'json')
       Object.assign(report, { ...event, type: undefined });
-    else if (event.type === type) session.write(`${linesOf(event as EventOf<Type>, session).join('\n')}\n`);
+    else if (event.type === type) session.print(...linesOf(event as EventOf<Type>, session));
     else if (event.type === 'note') notes.push(showNote(event, session));
     else if (event.type === 'finished' && session.mode === 'json')
       writeJson(session, { ok: event.ok, ...report, ...(notes.length > 0 && { notes }) });
@@ -33,8 +36,8 @@ export async function showReport<Type extends TribEvent['type']>(
 
 function showNote({ severity, message }: EventOf<'note'>, session: Session): object {
   if (session.mode === 'human' && !(session.isQuiet && severity === 'note'))
-    session.writeError(`${marked(severity, message, session)}\n`);
-  return { severity, message };
+    session.printError(marked(severity, message, session));
+  return { severity, message: rendered(message) };
 }
 
 /** A pipe gets plain columns, with the first one last, since it may have spaces. */

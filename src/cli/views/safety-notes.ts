@@ -1,12 +1,12 @@
 /** Words the cost and the preflight of a plan. Terminals get shorter lists of nodes than pipes. */
 
 import { note, type TribEvent, warning } from '../../context/events.ts';
+import { hintText, say, sentences } from '../../core/advice.ts';
 import { byteCount } from '../../core/byte-count.ts';
 import { counted } from '../../core/counted.ts';
 import { roughly } from '../../core/duration.ts';
 import { span } from '../../core/short-list.ts';
-import type { Cost, DeniedCheck, MemoryEstimate } from '../../plan/reports.ts';
-import type { Judgement } from '../../preflight/rule.ts';
+import type { Cost, DeniedCheck, MemoryEstimate, PreflightResult } from '../../plan/reports.ts';
 import { hasOwnScreens, type Session } from '../session.ts';
 import type { EventOf } from './output.ts';
 
@@ -33,14 +33,15 @@ export function timeOf(cost: Cost | undefined): string {
 
 /** Shows the memory of nodes with a limit in a dry run, and otherwise if it is tight. Refusals are errors. */
 export function preflightNotes(
-  { results, memory, routine = [] }: Omit<EventOf<'preflight'>, 'type'>,
+  { results, memory }: Omit<EventOf<'preflight'>, 'type'>,
   isDry: boolean,
   session: Pick<Session, 'isTerminal' | 'dialect'> = { isTerminal: false },
 ): TribEvent[] {
   const { isTerminal } = session;
   // Routine notes share a line above the others, so that a warning stands out.
+  const routine = results.filter(({ brief }) => brief !== undefined);
   const joined = hasOwnScreens(session) && routine.length > 1 ? routine : [];
-  const own = results.filter(({ message }) => !joined.some((one) => one.message === message));
+  const own = results.filter((result) => !joined.includes(result));
   const limited = memory.filter((node) => node.limitBytes !== null && (isDry || shareOf(node) > tightShare));
   const isLong = isTerminal && limited.length > maxMemoryNotes;
   return [
@@ -68,14 +69,16 @@ function denialNotes(denials: readonly DeniedCheck[]): TribEvent[] {
 }
 
 /** A fact that is unknown on several nodes is shown for one only. */
-function objectionNotes(results: readonly Judgement[], isTerminal: boolean): TribEvent[] {
+function objectionNotes(results: readonly PreflightResult[], isTerminal: boolean): TribEvent[] {
   return results.flatMap((result) => {
-    const { rule, fact, outcome, message, summary = message, remedy = '' } = result;
+    const { rule, fact, outcome, message, summary = message, remedies } = result;
     const [first, ...others] =
       fact === undefined ? [result] : results.filter((other) => other.rule === rule && other.fact === fact);
     if (first !== result) return [];
     const more = others.length === 0 ? '' : ` The same holds for ${counted(others.length, 'more node')}.`;
-    return (outcome === 'note' ? note : warning)(`${isTerminal ? summary : message}${more} ${remedy}`.trim());
+    return (outcome === 'note' ? note : warning)(
+      sentences(say`${isTerminal ? summary : message}${more}`, hintText(remedies, ' ')),
+    );
   });
 }
 

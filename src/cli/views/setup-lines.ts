@@ -1,5 +1,7 @@
 /** Output that `trib config` and `trib acl` share. */
+
 import type { SetupComparison } from '../../cluster/settings/setup-diff.ts';
+import type { Text } from '../../core/advice.ts';
 import { counted } from '../../core/counted.ts';
 import type { Session } from '../session.ts';
 import { marked } from './marks.ts';
@@ -10,7 +12,7 @@ export function verdictLines(
   { compared, differences, unknown }: SetupComparison<unknown>,
   noun: string,
   session: Session,
-): string[] {
+): Text[] {
   const lines = unknown.map(({ node, reason }) =>
     marked('warning', `The ${noun}s of ${node} are unknown: ${reason}`, session),
   );

@@ -2,14 +2,14 @@
 
 import { type NamedNode, shortNames } from '../../cluster/model/node-names.ts';
 import { hasAddress, nameOfNode } from '../../cluster/model/topology.ts';
-import { advicePattern } from '../../core/advice.ts';
+import { mapWords, type Text } from '../../core/advice.ts';
 import { groupBy } from '../../core/collections.ts';
 
 const addressPattern = String.raw`(?:\[[0-9a-f:.]+\]|[\w.-]+):\d+`;
 
-/** A command or a quotation, which stay as they are; or, as group 2, an address or the short ID of a node without one. */
+/** A quotation, which stays as it is; or, as group 1, an address or the short ID of a node without one. */
 const mention = new RegExp(
-  String.raw`${advicePattern}|"[^"\n]*"|(?<![^\s(])(${addressPattern}|[0-9a-f]{8}\.{3})(?=[.,;:)?]*(?:\s|$))`,
+  String.raw`"[^"\n]*"|(?<![^\s(])(${addressPattern}|[0-9a-f]{8}\.{3})(?=[.,;:)?]*(?:\s|$))`,
   'g',
 );
 
@@ -43,12 +43,12 @@ export class ShownNames {
     }
   }
 
-  inText(text: string): string {
+  inText<T extends Text>(text: T): T {
     return this.#replace(text, (name) => name);
   }
 
   /** A problem of one or two nodes may lie in their addresses, and its commands use them. So the first mention has both. */
-  inProblem(text: string): string {
+  inProblem<T extends Text>(text: T): T {
     const mentioned = new Set<string>();
     const short = this.#replace(text, (name, address) => mentioned.add(address) && name);
     if (mentioned.size > 2) return short;
@@ -57,12 +57,16 @@ export class ShownNames {
     );
   }
 
-  #replace(text: string, shown: (name: string, address: string) => string): string {
+  #replace<T extends Text>(text: T, shown: (name: string, address: string) => string): T {
     if (this.#names.size === 0) return text;
-    return text.replace(mention, (found, _command, address: string | undefined, at: number) => {
-      const name = this.#names.get(address ?? '');
-      // The text can have been through here before.
-      return name === undefined || text.endsWith(`${name.split(' ')[0]} (`, at) ? found : shown(name, found);
-    });
+    const inWords = (words: string): string =>
+      words.replace(mention, (found, address: string | undefined, at: number) => {
+        const name = this.#names.get(address ?? '');
+        // The text can have been through here before.
+        return name === undefined || words.endsWith(`${name.split(' ')[0]} (`, at)
+          ? found
+          : shown(name, found);
+      });
+    return mapWords(text, inWords) as T;
   }
 }

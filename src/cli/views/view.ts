@@ -1,7 +1,8 @@
 /** Views show the events of an operation. They never change its course. */
 
 import type { TribEvent } from '../../context/events.ts';
-import { eventWithAccess } from '../access/advised-access.ts';
+import { eventFor } from '../../context/shown-events.ts';
+import { readerOf } from '../access/advised-access.ts';
 import type { Session } from '../session.ts';
 import { withShortLists } from './long-lists.ts';
 import type { Output, View } from './output.ts';
@@ -26,7 +27,7 @@ export async function viewFor(session: Session, output: Output, needsPlan = fals
         given.type === 'checked' && judge
           ? { ...given, findings: judge(given.findings, given.topology) }
           : given;
-      const event = eventWithAccess(judged, session.sides);
+      const event = eventFor(readerOf(session.sides), judged);
       if (isQuiet && event.type === 'note' && event.severity === 'note') {
         hidden = event;
         return;
@@ -51,7 +52,7 @@ async function viewOfMode(session: Session, output: Output, needsPlan: boolean):
       return new (await import('./json-view.ts')).JsonView(session, output);
     case 'events': {
       const { eventLine } = await import('./data.ts');
-      return { show: (event) => session.write(`${eventLine(event)}\n`), pause() {} };
+      return { show: (event) => session.print(eventLine(event)), pause() {} };
     }
     case 'human': {
       if (!session.isTerminal && (!session.isQuiet || output.isAllResult))

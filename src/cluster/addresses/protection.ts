@@ -3,11 +3,11 @@
  * Source: Redis 6.2 and 7.0 networking.c clientAcceptHandler.
  */
 
+import type { Remedy } from '../../core/advice.ts';
 import { inProtectedMode, protectedModeRemedy } from '../../protocol/text/protected-mode.ts';
 import { type Finding, finding } from '../findings/finding.ts';
 import type { ClusterNode } from '../model/topology.ts';
 import { nameOfNode } from '../model/topology.ts';
-import { describeRemedies, type Remedy } from '../remedies/remedy.ts';
 import type { Users } from '../settings/acl-users.ts';
 
 /** `isOpen`: the default user needs no password. */
@@ -30,5 +30,5 @@ export function unprotectRemedy({ id, address }: Pick<ClusterNode, 'id' | 'addre
 export function protectedFinding(node: ClusterNode): Finding {
   const [message, remedies] = [`Node ${nameOfNode(node)} ${inProtectedMode}.`, [unprotectRemedy(node)]];
   const found = finding('protected-mode', node.slotCount > 0 ? 'error' : 'warning', message, [node]);
-  return { ...found, remedies, cure: describeRemedies(remedies) };
+  return { ...found, remedies, cure: remedies };
 }

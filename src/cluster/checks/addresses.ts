@@ -20,7 +20,7 @@ import {
   type Topology,
   viewsOf,
 } from '../model/topology.ts';
-import { describeRemedies, inspect } from '../remedies/remedy.ts';
+import { inspect } from '../remedies/remedy.ts';
 import { clientFaults } from './client-faults.ts';
 import { describeValues } from './drift.ts';
 
@@ -88,6 +88,6 @@ function unusableAddress(
   return {
     ...finding('unusable-address', 'warning', message, nodes),
     remedies,
-    cure: describeRemedies(remedies),
+    cure: remedies,
   };
 }

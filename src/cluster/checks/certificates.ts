@@ -1,12 +1,11 @@
 /** Finds TLS certificates that will expire soon. Pure. */
 
-import { commandLine } from '../../core/advice.ts';
+import { advice, type Remedy } from '../../core/advice.ts';
 import { groupBy } from '../../core/collections.ts';
 import type { Validity } from '../../protocol/text/validity.ts';
 import { type Finding, finding, listNodes } from '../findings/finding.ts';
 import { type ClusterNode, inOrder, nameOfNode, type Topology } from '../model/topology.ts';
-import type { Remedy } from '../remedies/remedy.ts';
-import { describeRemedies, inspect, redisCli, seedsOf } from '../remedies/remedy.ts';
+import { inspect, redisCli, seedsOf } from '../remedies/remedy.ts';
 
 const warningMs = 14 * 24 * 3600 * 1000;
 /** Certificates that last only days are renewed late on purpose. */
@@ -32,7 +31,7 @@ export function findExpiringCertificates(topology: Topology, nowMs: number): Fin
     return {
       ...finding('expiring-certificate', 'warning', message, nodes),
       remedies,
-      cure: describeRemedies(remedies),
+      cure: remedies,
     };
   });
 }
@@ -52,7 +51,7 @@ function renewals(topology: Topology, nodes: readonly ClusterNode[]): Remedy[] {
   return [
     inspect(
       'Renew the files, and set tls-cert-file again on each node. If all nodes use the same path',
-      commandLine`trib call ${seedsOf(topology)} config set tls-cert-file FILE`,
+      advice`trib call ${seedsOf(topology)} config set tls-cert-file FILE`,
     ),
   ];
 }

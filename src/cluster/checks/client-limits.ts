@@ -1,11 +1,11 @@
 /** Finds nodes whose clients use up their connections or their memory. Pure. */
-import { commandLine } from '../../core/advice.ts';
+import { advice, type Remedy } from '../../core/advice.ts';
 import { byteCount } from '../../core/byte-count.ts';
 import { sumOf } from '../../core/collections.ts';
 import { type InfoFields, infoNumber } from '../../protocol/text/info.ts';
 import { type Finding, finding } from '../findings/finding.ts';
 import { nameOfNode, type Topology } from '../model/topology.ts';
-import { inspect, type Remedy, seedsOf } from '../remedies/remedy.ts';
+import { inspect, seedsOf } from '../remedies/remedy.ts';
 import { isNearLimit, memoryOf } from '../settings/memory.ts';
 
 const nearShare = 0.9;
@@ -35,7 +35,7 @@ export function whatClientsFill(info: InfoFields): string | undefined {
 }
 
 export function findClientsRemedy(seed: string): Remedy {
-  return inspect('Moving slots does not help. Find these clients', commandLine`trib clients ${seed}`);
+  return inspect('Moving slots does not help. Find these clients', advice`trib clients ${seed}`);
 }
 
 /** Empty if INFO was not queried. */

@@ -1,14 +1,12 @@
 /** Finds nodes of one host that write the same RDB or append only file. Pure. */
 
 import { posix } from 'node:path';
+import { orWithFlag, type Remedy } from '../../core/advice.ts';
 import { groupBy } from '../../core/collections.ts';
-import { advisedFlags } from '../../core/hint.ts';
 import { isLoopback } from '../../protocol/text/addresses.ts';
 import type { InfoFields } from '../../protocol/text/info.ts';
 import { type Finding, finding, listNodes } from '../findings/finding.ts';
 import type { ClusterNode, Topology } from '../model/topology.ts';
-import type { Remedy } from '../remedies/remedy.ts';
-import { inspect } from '../remedies/remedy.ts';
 
 const lockedFileSetting = 'cluster-config-file';
 /** Patterns for CONFIG GET. `filesOf` also needs `save`. */
@@ -88,10 +86,11 @@ export function looksPrivate({ node, paths, lockedPath }: DataFiles, kind: FileK
 export const unlessSeparate = 'If they are containers with separate volumes, add --separate-volumes';
 
 export const separateFiles: Remedy = {
-  ...inspect(
+  action: 'inspect',
+  ...orWithFlag(
     `Give each node its own dir. A node with keys must save them there, or hand over to a replica, before it restarts. ${unlessSeparate}`,
+    '--separate-volumes',
   ),
-  [advisedFlags]: [{ words: ['--separate-volumes'], isAlternative: true }],
 };
 
 /** A finding for each file that several of these nodes write. */

@@ -3,13 +3,13 @@
  * compared, never known. Pure.
  */
 
-import { commandLine } from '../../core/advice.ts';
+import { advice, type Remedy } from '../../core/advice.ts';
 import { groupBy } from '../../core/collections.ts';
 import { listOf } from '../../core/counted.ts';
 import { type Finding, finding, listNodes } from '../findings/finding.ts';
 import { answeringNodes, type ClusterNode, type NodeView, type Topology } from '../model/topology.ts';
 import { shortVersion } from '../model/versions.ts';
-import { inspect, type Remedy, seedsOf } from '../remedies/remedy.ts';
+import { inspect, seedsOf } from '../remedies/remedy.ts';
 import { compareUsers, shareDefaultPassword } from '../settings/acl-users.ts';
 
 export const comparedSettings = [
@@ -72,7 +72,7 @@ function differing(name: string, nodes: readonly ClusterNode[], seeds: string): 
     name === 'maxmemory'
       ? 'If that is not intended, set a limit above what every node uses'
       : 'Set it everywhere';
-  const remedy = inspect(text, commandLine`trib config set ${seeds} ${name} VALUE`);
+  const remedy = inspect(text, advice`trib config set ${seeds} ${name} VALUE`);
   return [
     { ...drift(`Setting ${name} is not the same everywhere: ${values}.`, nodes, remedy), setting: name },
   ];
@@ -80,7 +80,7 @@ function differing(name: string, nodes: readonly ClusterNode[], seeds: string): 
 
 function differingPasswords(nodes: readonly ClusterNode[], seeds: string): Finding[] {
   const set = (name: string): Remedy =>
-    inspect('Set it everywhere; trib asks for the password', commandLine`trib config set ${seeds} ${name}`);
+    inspect('Set it everywhere; trib asks for the password', advice`trib config set ${seeds} ${name}`);
   const found: Finding[] = [];
   const passwords = grouped(nodes, ({ view }) => view?.settings?.get('requirepass'));
   const areDifferent = passwords.size > 1 && !shareDefaultPassword(nodes.map(({ view }) => view?.users));
@@ -108,8 +108,8 @@ function differingUsers(all: readonly ClusterNode[], seeds: string): Finding[] {
     ).values(),
   ];
   const remedies = [
-    inspect('ACL SETUSER is not replicated. Compare the users', commandLine`trib acl diff ${seeds}`),
-    inspect('Copy them from the node where they are right', commandLine`trib acl sync ${seeds} --from NODE`),
+    inspect('ACL SETUSER is not replicated. Compare the users', advice`trib acl diff ${seeds}`),
+    inspect('Copy them from the node where they are right', advice`trib acl sync ${seeds} --from NODE`),
   ];
   const compared = new Set<string>();
   return kinds.flatMap((models) => {

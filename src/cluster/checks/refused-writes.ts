@@ -4,12 +4,12 @@
  * Source: Redis 7.0 server.c processCommand, writeCommandsDeniedByDiskError.
  */
 
-import { advice, commandLine } from '../../core/advice.ts';
+import { advice, type Remedy, say } from '../../core/advice.ts';
 import { type InfoFields, infoKeyCount, infoNumber, infoVolatileKeys } from '../../protocol/text/info.ts';
 import { serverHasBug } from '../../protocol/text/server-bugs.ts';
 import { type Finding, finding } from '../findings/finding.ts';
 import { type ClusterNode, mastersOf, type NodeView, nameOfNode, type Topology } from '../model/topology.ts';
-import { inspect, type Remedy, redisCli, seedsOf } from '../remedies/remedy.ts';
+import { inspect, redisCli, seedsOf } from '../remedies/remedy.ts';
 import { memoryOf } from '../settings/memory.ts';
 import { isLocked } from '../settings/write-lock.ts';
 import { findClientsRemedy, whatClientsFill } from './client-limits.ts';
@@ -145,7 +145,7 @@ export function writeRefusalsOf(
       reason: 'the cutover of trib sync has locked it (NOREPLICAS)',
       remedy: inspect(
         'Its data has moved to another cluster. Release it only if no application writes to it by mistake',
-        commandLine`trib sync --from ${seed} --release`,
+        advice`trib sync --from ${seed} --release`,
       ),
     });
   } else if (good < wanted) {
@@ -154,13 +154,10 @@ export function writeRefusalsOf(
       reason: `${good} of the ${wanted} replicas that min-replicas-to-write requires are in sync (NOREPLICAS)`,
       remedy:
         good + syncingReplicas(info) >= wanted
-          ? inspect(
-              'Wait until its replicas have their first copy',
-              commandLine`trib wait ${seed} --for replicas`,
-            )
+          ? inspect('Wait until its replicas have their first copy', advice`trib wait ${seed} --for replicas`)
           : inspect(
               'Start its replicas again, or add one',
-              commandLine`trib add-node NEW_HOST:PORT ${seed} --replica --master-id ${nameOfNode({ address })}`,
+              advice`trib add-node NEW_HOST:PORT ${seed} --replica --master-id ${nameOfNode({ address })}`,
             ),
       inGroup: inspect('Start its replicas and let them synchronize, or add one'),
     });
@@ -190,12 +187,12 @@ function memoryRemedies(
       ),
     };
   const raise = serverHasBug(info, 'undercounts-replies')
-    ? `This release counts unread replies as data, so first look for them with ${advice`trib clients ${seed}`}. If there are none, raise`
+    ? say`This release counts unread replies as data, so first look for them with ${advice`trib clients ${seed}`}. If there are none, raise`
     : 'Raise';
   return {
     remedy: inspect(
-      `${raise} maxmemory, or move slots to other masters`,
-      commandLine`trib rebalance ${seed} --by memory`,
+      say`${raise} maxmemory, or move slots to other masters`,
+      advice`trib rebalance ${seed} --by memory`,
     ),
     inGroup: inspect('Raise maxmemory, or delete keys'),
   };

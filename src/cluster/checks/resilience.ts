@@ -3,7 +3,7 @@
  * host or zone with more masters than necessary or with their majority. Pure.
  */
 
-import { commandLine } from '../../core/advice.ts';
+import { advice, type Remedy } from '../../core/advice.ts';
 import { groupBy } from '../../core/collections.ts';
 import { counted } from '../../core/counted.ts';
 import { type Finding, finding } from '../findings/finding.ts';
@@ -24,7 +24,7 @@ import {
   placeOf,
 } from '../placement/master-spread.ts';
 import { separatingRemedies } from '../remedies/by-spread.ts';
-import { type Remedy, seedsOf } from '../remedies/remedy.ts';
+import { seedsOf } from '../remedies/remedy.ts';
 
 /** An idle master sends only pings, every ten seconds by default. */
 const tolerableMissedPings = 3;
@@ -92,7 +92,7 @@ function crowdedPlaces(topology: Topology): Finding[] {
     {
       action: 'run',
       text: `Spread the masters with ${counted(promotions.length, 'failover')}`,
-      command: commandLine`trib failover ${seedsOf(topology)} --spread`,
+      command: advice`trib failover ${seedsOf(topology)} --spread`,
     },
   ];
   const later = voters.map((node) => promotions.find(({ master }) => master === node)?.replica ?? node);

@@ -1,9 +1,8 @@
 /** Decides whether a node can be restarted now, and what that costs. Needs a survey with settings. Pure. */
 
-import { advice } from '../../core/advice.ts';
+import { advice, asAlternative, joinText, say, withFlag } from '../../core/advice.ts';
 import { counted } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
-import { asAlternative, withFlag } from '../../core/hint.ts';
 import { withoutFullStop } from '../../core/sentence.ts';
 import { infoVolatileKeys } from '../../protocol/text/info.ts';
 import { rdbVersionOf } from '../../protocol/text/releases.ts';
@@ -104,7 +103,7 @@ export function refuseRisks(
   const losses = allowDataLoss ? [] : nodes.flatMap((node) => dataLossOf(topology, node) ?? []);
   if (downtimes.length + losses.length === 0) return;
   const hints = [
-    `Add a replica: ${advice`trib add-node NEW_HOST:PORT ${seedsOf(topology)} --replica`}.`,
+    say`Add a replica: ${advice`trib add-node NEW_HOST:PORT ${seedsOf(topology)} --replica`}.`,
     ...(downtimes.length > 0
       ? [
           asAlternative(
@@ -116,7 +115,7 @@ export function refuseRisks(
       ? [asAlternative(withFlag('To discard the keys, add --allow-data-loss.', '--allow-data-loss'))]
       : []),
   ];
-  throw new TribError('unsafe', [...new Set(downtimes), ...losses].join('\n'), {
+  throw new TribError('unsafe', joinText([...new Set(downtimes), ...losses]), {
     reason: losses.length > 0 ? 'data-at-risk' : 'service-at-risk',
     hint: hints,
   });

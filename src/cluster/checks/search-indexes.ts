@@ -1,12 +1,12 @@
 /** Finds masters that lack a search index of other servers, and says how to create it. Pure. */
-import { commandLine } from '../../core/advice.ts';
+import { advice, hintText, plusFlags, type Remedy, say, type Text } from '../../core/advice.ts';
 import { groupBy } from '../../core/collections.ts';
 import { hiddenByInfo } from '../../protocol/modules/index-definition.ts';
 import { moduleNamed } from '../../protocol/modules/known.ts';
 import { type Modules, searchModuleIn } from '../../protocol/modules/loaded.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import type { ClusterNode } from '../model/topology.ts';
-import { describeRemedies, inspect, type Remedy } from '../remedies/remedy.ts';
+import { inspect } from '../remedies/remedy.ts';
 
 /** A server with its modules. */
 export interface ModuleHost extends Pick<ClusterNode, 'id' | 'address'> {
@@ -73,7 +73,7 @@ export function remediesOfGap({ indexes, masters, definitions }: IndexGap): Reme
     const definition = definitions?.get(index);
     return inspect(
       definition ? `Create ${index}` : `Create ${index} with the arguments of its FT.CREATE`,
-      commandLine`trib call HOST:PORT --masters ${create} ${index} ${definition ?? 'ARGUMENTS'}`,
+      plusFlags(advice`trib call HOST:PORT ${create} ${index} ${definition ?? 'ARGUMENTS'}`, '--masters'),
     );
   });
   if (indexes.length > maxAdvised) remedies.push(inspect('Do the same for the others'));
@@ -83,6 +83,6 @@ export function remediesOfGap({ indexes, masters, definitions }: IndexGap): Reme
   return [...remedies, inspect(text)];
 }
 
-export function warningOfGap(gap: IndexGap): string {
-  return `${describeGap(gap)} ${describeRemedies(remediesOfGap(gap))}`;
+export function warningOfGap(gap: IndexGap): Text {
+  return say`${describeGap(gap)} ${hintText(remediesOfGap(gap), ' ')}`;
 }

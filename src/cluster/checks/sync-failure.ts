@@ -1,5 +1,6 @@
 /** Tells why a replica does not finish its synchronization, from the settings and counters of both servers. Pure. */
 
+import { asAlternative, type Remedy } from '../../core/advice.ts';
 import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
 import { infoNumber } from '../../protocol/text/info.ts';
 import { usesFormerAddress, usesFormerPort } from '../addresses/listed-addresses.ts';
@@ -7,14 +8,7 @@ import { clientPortRemedy, pathEndOf, replicationFault } from '../addresses/path
 import { isUp } from '../model/node-state.ts';
 import { connectMs } from '../model/readiness.ts';
 import { type ClusterNode, nodeById, replicasOf, type Topology } from '../model/topology.ts';
-import {
-  alternative,
-  inspect,
-  type Remedy,
-  raiseReplicaBuffer,
-  redisCli,
-  waitRemedy,
-} from '../remedies/remedy.ts';
+import { inspect, raiseReplicaBuffer, redisCli, waitRemedy } from '../remedies/remedy.ts';
 import { lacksPasswordOf } from './drift.ts';
 
 /** Counters run since the start of a server, so a few attempts prove nothing. */
@@ -48,7 +42,7 @@ export function syncRemedies(topology: Topology, replica: ClusterNode): Remedy[]
       inspect(
         `It has not reached its master at ${formatAddress(source)}. ${clientPortRemedy}, and see the log of the replica`,
       ),
-      alternative(
+      asAlternative(
         waitRemedy(
           topology,
           'If either node has only just started or changed its role, wait',
@@ -59,7 +53,7 @@ export function syncRemedies(topology: Topology, replica: ClusterNode): Remedy[]
     ];
   return [
     waitRemedy(topology, 'Wait for it', '--for', 'replicas'),
-    alternative(inspect('If this persists, see the log of the replica')),
+    asAlternative(inspect('If this persists, see the log of the replica')),
   ];
 }
 

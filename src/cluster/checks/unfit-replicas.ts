@@ -3,6 +3,7 @@
  * so a check warns of them. Pure.
  */
 
+import type { Remedy } from '../../core/advice.ts';
 import { byteCount } from '../../core/byte-count.ts';
 import { listOf } from '../../core/counted.ts';
 import { addedModules, lackingModules, namesOfModules } from '../../protocol/modules/loaded.ts';
@@ -14,7 +15,7 @@ import { type Finding, finding } from '../findings/finding.ts';
 import { isUp } from '../model/node-state.ts';
 import type { NodeView, Topology } from '../model/topology.ts';
 import { nameOfNode, nodeById } from '../model/topology.ts';
-import { inspect, type Remedy, seedsOf } from '../remedies/remedy.ts';
+import { inspect, seedsOf } from '../remedies/remedy.ts';
 import { effectOfLimit, hasLowerLimit, memoryOf } from '../settings/memory.ts';
 import { saveDoubtOf, writeRefusalsOf } from './refused-writes.ts';
 

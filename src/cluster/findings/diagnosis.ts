@@ -1,14 +1,20 @@
 /** Puts causes before their symptoms, and gives each finding its remedies. Pure. */
 
-import { advisedFlags, asState, type HintPart, withBrief } from '../../core/hint.ts';
+import {
+  adviceKey,
+  asState,
+  describeRemedy,
+  distinctAdvice,
+  joinText,
+  type Remedy,
+} from '../../core/advice.ts';
 import { severities } from '../../core/severity.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import { nodeById, type Topology } from '../model/topology.ts';
 import { findCauses } from '../outages/causes.ts';
 import { planRecovery } from '../outages/recovery.ts';
 import { fixRemedy } from '../remedies/by-fix.ts';
-import { remediesFor } from '../remedies/for-findings.ts';
-import { describeRemedies, describeRemedy, partsOfRemedies } from '../remedies/remedy.ts';
+import { remediesOfFinding } from '../remedies/for-findings.ts';
 import type { Finding, FindingKind } from './finding.ts';
 import { mergeLikeFindings } from './like-findings.ts';
 
@@ -23,12 +29,10 @@ export function diagnose(topology: Topology, observed: readonly Finding[]): Find
     let root = finding;
     for (let next = causeOf(root, all, topology); next !== undefined; next = causeOf(root, all, topology))
       root = next;
-    const remedies = remediesFor(root, topology, (text) => fixRemedy(topology, recovery, text));
-    const flags = remedies.flatMap((remedy) => remedy[advisedFlags] ?? []);
+    const remedies = remediesOfFinding(root, topology, (text) => fixRemedy(topology, recovery, text));
     return {
       ...finding,
-      ...(remedies.length > 0 && { cure: describeRemedies(remedies) }),
-      ...(flags.length > 0 && { [advisedFlags]: flags }),
+      ...(remedies.length > 0 && { cure: remedies }),
       ...(root === finding ? { remedies } : { causedBy: root.kind }),
     };
   });
@@ -110,72 +114,55 @@ function causeOf(
 }
 
 /** The causes of these findings with their remedies, for the hint of an error. Causes can share their remedies. */
-export function explainInParts(topology: Topology, findings: readonly Finding[]): HintPart[] {
+export function explainInParts(topology: Topology, findings: readonly Finding[]): Remedy[] {
   return explainCauses(
     topology,
     findings.filter(({ severity }) => severity === 'error'),
   );
 }
 
-function explainCauses(topology: Topology, findings: readonly Finding[]): HintPart[] {
+function explainCauses(topology: Topology, findings: readonly Finding[]): Remedy[] {
   const causes = findings.filter(({ causedBy }) => causedBy === undefined);
-  const parts = new Map<string | undefined, HintPart[]>();
-  for (const { message, cure, remedies = [] } of causes)
-    parts.set(message, [asState(message)]).set(cure, partsOfRemedies(remedies));
-  return withMergedCauses([...parts.values()].flat(), topology, causes);
+  const explained = causes.flatMap(({ message, cure = [] }) => [[asState(message)], cure]);
+  return withMergedCauses(distinctAdvice(explained).flat(), topology, causes);
 }
 
 /** Has a terminal show like `causes` as one, in place of the `parts` that explain each. */
-export function withMergedCauses(
-  parts: HintPart[],
-  topology: Topology,
-  causes: readonly Finding[],
-): HintPart[] {
+export function withMergedCauses(parts: Remedy[], topology: Topology, causes: readonly Finding[]): Remedy[] {
   const shown = mergeLikeFindings(topology, causes);
   if (shown.every(({ merged }) => merged === undefined)) return parts;
-  const brief = shown.flatMap(({ message, merged, remedies = [] }): HintPart[] => {
-    if (merged === undefined || remedies.length === 0)
-      return [asState(message), ...partsOfRemedies(remedies)];
+  const brief = shown.flatMap(({ message, merged, remedies = [] }): Remedy[] => {
+    if (merged === undefined || remedies.length === 0) return [asState(message), ...remedies];
     // An ending lists the steps apart from their causes, and drops a part that it has shown already.
     const heading = shown.length > 1 ? [`For the ${merged.subject}:`] : [];
-    return [
-      asState(message),
-      { role: 'step', text: [...heading, ...remedies.map(describeRemedy)].join('\n') },
-    ];
+    return [asState(message), { text: joinText([...heading, ...remedies.map(describeRemedy)]) }];
   });
-  return withBrief(parts, brief);
+  return parts.map((part, at) => ({ ...part, brief: at === 0 ? brief : [] }));
 }
 
-/** The remedies of some findings, each once. A symptom has those of its cause, which is among `all`. */
-export function partsOfCures(some: readonly Finding[], all: readonly Finding[]): HintPart[] {
-  const ofCures = new Map(all.flatMap(({ cure, remedies }) => (remedies ? [[cure, remedies] as const] : [])));
-  return [...new Set(some.map(({ cure }) => cure))].flatMap((cure) =>
-    partsOfRemedies(ofCures.get(cure) ?? []),
-  );
+/** The remedies of some findings, each once. A symptom has those of its cause. */
+export function curesOf(findings: readonly Finding[]): Remedy[] {
+  return distinctAdvice(findings.map(({ cure = [] }) => cure)).flat();
 }
 
 /**
  * The findings about these nodes with their remedies, for the hint of a refusal. Empty if there is no remedy.
  */
-export function explainAbout(
-  topology: Topology,
-  all: readonly Finding[],
-  ids: readonly string[],
-): HintPart[] {
+export function explainAbout(topology: Topology, all: readonly Finding[], ids: readonly string[]): Remedy[] {
   const cures = new Set(
     all
       .filter(({ nodes: [id = ''] }) => ids.includes(id))
       .filter(isTrouble)
-      .map(({ cure }) => cure),
+      .map(({ cure }) => adviceKey(cure)),
   );
   return explainCauses(
     topology,
-    all.filter(({ cure }) => cure !== undefined && cures.has(cure)),
+    all.filter(({ cure }) => cure !== undefined && cures.has(adviceKey(cure))),
   );
 }
 
 /** The errors with their remedies, or the warnings if there is no error. */
-export function explainTrouble(topology: Topology, all: readonly Finding[]): HintPart[] {
+export function explainTrouble(topology: Topology, all: readonly Finding[]): Remedy[] {
   const errors = explainInParts(topology, all);
   return errors.length > 0
     ? errors

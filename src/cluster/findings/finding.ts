@@ -1,10 +1,10 @@
 /** Defines a finding: a problem or a risk of a cluster, as data. health.ts collects them. Pure. */
 
+import type { Remedy } from '../../core/advice.ts';
 import type { Severity } from '../../core/severity.ts';
 import { shortList } from '../../core/short-list.ts';
 import type { SlotRange } from '../../protocol/slots/slot-set.ts';
 import { nameOfNode } from '../model/topology.ts';
-import type { forSeveral, Remedy } from '../remedies/remedy.ts';
 import type { findingKinds } from './finding-kinds.ts';
 
 export type FindingKind = keyof typeof findingKinds;
@@ -19,8 +19,8 @@ export interface Finding {
   readonly slots: readonly SlotRange[];
   /** What to do, in this order. A symptom has none of its own. */
   readonly remedies?: readonly Remedy[];
-  /** The remedies, or those of its cause, as sentences with command lines between backquotes. */
-  readonly cure?: string;
+  /** Its own remedies, or those of its cause. Absent if there are none. */
+  readonly cure?: readonly Remedy[];
   /** For a symptom: the kind of the finding that explains it. */
   readonly causedBy?: FindingKind;
   /** The setting that differs between the nodes, or that bars a replica from elections. */
@@ -28,7 +28,7 @@ export interface Finding {
   /** The nodes that hold data of the slots. */
   readonly copies?: readonly CopyReport[];
   /** Makes "10 NOUN PREDICATE: NAMES. DETAIL" of like findings. */
-  readonly [forSeveral]?: { readonly noun: string; readonly predicate: string; readonly detail?: string };
+  readonly several?: { readonly noun: string; readonly predicate: string; readonly detail?: string };
 }
 
 export interface CopyReport {

@@ -5,9 +5,9 @@
  * passes by itself.
  */
 
+import type { Remedy } from '../../core/advice.ts';
 import { groupBy } from '../../core/collections.ts';
 import { counted } from '../../core/counted.ts';
-import type { HintPart } from '../../core/hint.ts';
 import type { Severity } from '../../core/severity.ts';
 import { shortList } from '../../core/short-list.ts';
 import { listRanges, rangesOf, SlotSet } from '../../protocol/slots/slot-set.ts';
@@ -49,7 +49,6 @@ import {
 } from '../model/topology.ts';
 import { findUntestedVersions } from '../model/versions.ts';
 import { findSplitShards } from '../outages/broken-moves.ts';
-import { forSeveral } from '../remedies/remedy.ts';
 import { findDisagreements } from '../slots/disagreement.ts';
 import {
   describeFailedMigration,
@@ -128,7 +127,7 @@ function unreachableNodes(topology: Topology): Finding[] {
       const predicate = describeStateOfSeveral(topology, node);
       return {
         ...finding('unreachable', 'error', message, [node]),
-        ...(predicate !== undefined && { [forSeveral]: { noun, predicate } }),
+        ...(predicate !== undefined && { several: { noun, predicate } }),
       };
     });
 }
@@ -310,7 +309,7 @@ function incompatibleServers({ nodes }: Topology): Finding[] {
 /**
  * What `trib check` says about these nodes, for the hint of a refusal. Empty if it has no remedy for them.
  */
-export function adviceAbout(topology: Topology, ...nodes: readonly ClusterNode[]): HintPart[] {
+export function adviceAbout(topology: Topology, ...nodes: readonly ClusterNode[]): Remedy[] {
   // If one of the nodes is alone, as after a reset, the advice covers all nodes, because the findings about
   // that name the other members.
   const concerned = nodes.some(isAlone) ? topology.nodes : nodes;

@@ -3,13 +3,12 @@
  * warning about data, is kept or has its own wording for several nodes. Pure.
  */
 
-import { inMessage } from '../../core/advice.ts';
+import { adviceKey, describeRemedy, distinctAdvice, joinText, type Remedy, say } from '../../core/advice.ts';
 import { groupBy } from '../../core/collections.ts';
 import { counted } from '../../core/counted.ts';
 import { shortList } from '../../core/short-list.ts';
 import { type ClusterNode, nameOfNode, nodeById, type Topology } from '../model/topology.ts';
 import { namesOfPlaces } from '../placement/master-spread.ts';
-import { describeRemedies, describeRemedy, forSeveral, type Remedy } from '../remedies/remedy.ts';
 import type { Finding, FindingKind } from './finding.ts';
 
 export interface MergedFinding extends Finding {
@@ -51,7 +50,7 @@ export function mergeLikeFindings(topology: Topology, findings: readonly Finding
 
 /** Undefined for a finding that has to be shown by itself. */
 function likenessOf(finding: Finding): string | undefined {
-  const { kind, severity, remedies = [], [forSeveral]: words } = finding;
+  const { kind, severity, remedies = [], several: words } = finding;
   if (words === undefined && !shownByExample.includes(kind)) return undefined;
   // The last of several lost shards also has the alternatives for them all.
   const own = remedies.filter(({ alternative }) => !alternative || kind !== 'master-unavailable');
@@ -59,7 +58,7 @@ function likenessOf(finding: Finding): string | undefined {
 }
 
 function wordingOf(remedy: Remedy): string {
-  return remedy.discards === undefined ? (remedy[forSeveral] ?? remedy).text : describeRemedy(remedy);
+  return adviceKey(remedy.discards === undefined ? (remedy.several ?? remedy).text : describeRemedy(remedy));
 }
 
 function nodesOf(topology: Topology, group: readonly Finding[]): ClusterNode[] {
@@ -74,7 +73,7 @@ function nodesOf(topology: Topology, group: readonly Finding[]): ClusterNode[] {
 }
 
 function merge(topology: Topology, group: Several<Finding>): MergedFinding {
-  const [{ kind, severity, message, [forSeveral]: words }] = group;
+  const [{ kind, severity, message, several: words }] = group;
   const nodes = nodesOf(topology, group);
   const [names, place] = [nodes.map(nameOfNode), sharedPlace(topology, nodes)];
   const subject = `${nodes.length} ${words?.noun ?? 'nodes'}${place}`;
@@ -94,18 +93,18 @@ function merge(topology: Topology, group: Several<Finding>): MergedFinding {
     nodes: nodes.map(({ id }) => id),
     slots: group.flatMap(({ slots }) => slots),
     remedies,
-    ...(remedies.length > 0 && { cure: describeRemedies(remedies) }),
+    ...(remedies.length > 0 && { cure: remedies }),
     merged: { count: group.length, subject },
   };
 }
 
 function mergeRemedies(like: Several<Remedy>): Remedy {
   if (like[0].discards !== undefined) return like[0];
-  const general = (remedy: Remedy): Remedy => ({ ...remedy, ...remedy[forSeveral] });
-  const commands = [...new Set(like.flatMap((remedy) => general(remedy).command ?? []))];
+  const general = (remedy: Remedy): Remedy => ({ ...remedy, ...remedy.several });
+  const commands = distinctAdvice(like.flatMap((remedy) => general(remedy).command ?? []));
   if (commands.length < 2) return general(like[0]);
   const { command: _, ...first } = general(like[0]);
-  return { ...first, text: `${first.text}: ${commands.map(inMessage).join(' ')}` };
+  return { ...first, text: say`${first.text}: ${joinText(commands, ' ')}` };
 }
 
 /** " on host 10.0.0.2", " in zones a and b"; empty if no place sets the nodes apart from others. */

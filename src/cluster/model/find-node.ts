@@ -1,9 +1,7 @@
 /** Finds a node by ID, unique ID prefix, host:port or port. survey/named-node.ts adds names that must be resolved. */
 
-import { advice } from '../../core/advice.ts';
+import { advice, type Hint, remediesOf, say, type Text } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
-import type { Hint } from '../../core/hint.ts';
-import { partsOf } from '../../core/hint.ts';
 import { quotedInput } from '../../core/secrets.ts';
 import { shortList } from '../../core/short-list.ts';
 import { nearest } from '../../core/suggest.ts';
@@ -63,7 +61,7 @@ export function refuseAmbiguousNumber({ nodes }: Topology, digits: string): void
 }
 
 /** Names the three nodes whose name, address or ID is most like the word. */
-export function nearestHint(topology: Topology, word: string): string {
+export function nearestHint(topology: Topology, word: string): Text {
   const names = shortNames(topology.nodes);
   const spellings = topology.nodes.map((node) => {
     const name = names.get(node.id) ?? nameOfNode(node);
@@ -74,7 +72,7 @@ export function nearestHint(topology: Topology, word: string): string {
     return nearest(word, [name, nameOfNode(node), node.hostname || name, ...id])[0] ?? name;
   });
   const closest = nearest(word, [...new Set(spellings)]).slice(0, 3);
-  return `The nearest are ${closest.map((name) => `"${name}"`).join(', ')}. To list all nodes: ${advice`trib nodes ${formatAddress(topology.seed)}`}`;
+  return say`The nearest are ${closest.map((name) => `"${name}"`).join(', ')}. To list all nodes: ${advice`trib nodes ${formatAddress(topology.seed)}`}`;
 }
 
 /** Like findNode, but accepts only masters. `further`: more advice for a replica. */
@@ -89,7 +87,7 @@ export function findMaster(
   throw new TribError('usage', `${nameOfNode(node)} is a replica; only masters have slots.`, {
     reason: 'not-a-master',
     node: nameOfNode(node),
-    hint: master && [`Its master is ${master.id} (${nameOfNode(master)}).`, ...partsOf(further?.(node))],
+    hint: master && [`Its master is ${master.id} (${nameOfNode(master)}).`, ...remediesOf(further?.(node))],
   });
 }
 

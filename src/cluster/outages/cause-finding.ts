@@ -1,9 +1,9 @@
 /** Makes the finding for one cause of an outage, and describes the copies in it. Pure. */
+import type { Remedy } from '../../core/advice.ts';
 import { counted } from '../../core/counted.ts';
 import { shortList } from '../../core/short-list.ts';
 import { type CopyReport, type Finding, type FindingKind, finding } from '../findings/finding.ts';
 import { type ClusterNode, nameOfNode } from '../model/topology.ts';
-import type { Remedy } from '../remedies/remedy.ts';
 import { keysOf } from './copies.ts';
 
 export function cause(

@@ -3,7 +3,7 @@
  * order in which to act: first secure copies that a returning node would overwrite, then bring nodes back. Pure.
  */
 
-import { commandLine } from '../../core/advice.ts';
+import { type AdvisedCommand, advice, asAlternative, plusFlags, type Remedy } from '../../core/advice.ts';
 import { counted } from '../../core/counted.ts';
 import { asClause } from '../../core/sentence.ts';
 import { listRanges } from '../../protocol/slots/slot-set.ts';
@@ -41,16 +41,7 @@ import {
   needsOperator,
 } from '../remedies/by-fix.ts';
 import { checkAgain, listRemedy, nodeRemedies, saveRemedy } from '../remedies/for-findings.ts';
-import {
-  alternative,
-  argumentFor,
-  forSeveral,
-  inspect,
-  type Remedy,
-  seedsOf,
-  waitRemedy,
-  withPlural,
-} from '../remedies/remedy.ts';
+import { argumentFor, inspect, seedsOf, waitRemedy, withPlural } from '../remedies/remedy.ts';
 import { cause, holdings, reportCopy } from './cause-finding.ts';
 import { keysLost, keysOf } from './copies.ts';
 import { describeAge, writesMissed } from './copy-age.ts';
@@ -65,7 +56,7 @@ export function findCauses(topology: Topology, recovery: Recovery): Finding[] {
   for (const outage of recovery.outages) {
     const finding = outageFinding(topology, recovery, outage);
     const acts = finding.remedies?.some(
-      (remedy) => !remedy.alternative && ['run', 'save'].includes(remedy.action),
+      (remedy) => !remedy.alternative && (remedy.action === 'run' || remedy.action === 'save'),
     );
     (acts === true && !lost.includes(outage) ? urgent : others).push(finding);
   }
@@ -130,7 +121,7 @@ function wordsForSeveral(
     ? 'Each has a copy.'
     : 'Their copies have no keys.';
   const detail = copies.length === 0 ? 'No node that answers has a copy.' : ofCopies;
-  return predicate === undefined ? {} : { [forSeveral]: { noun: 'masters', predicate, detail } };
+  return predicate === undefined ? {} : { several: { noun: 'masters', predicate, detail } };
 }
 
 function outageRemedies(topology: Topology, recovery: Recovery, outage: Outage): Remedy[] {
@@ -182,7 +173,7 @@ function outageRemedies(topology: Topology, recovery: Recovery, outage: Outage):
       const { node } = decision;
       if (master === undefined || !isUp(master)) {
         const text = 'Then assign the slots to other masters';
-        const restore = commandLine`trib restore FILE ${seedsOf(topology)}`;
+        const restore = advice`trib restore FILE ${seedsOf(topology)}`;
         return [
           saveRemedy(node),
           lossyFix(topology, recovery, text, counted(keysOf(node), 'key')),
@@ -194,7 +185,7 @@ function outageRemedies(topology: Topology, recovery: Recovery, outage: Outage):
       const discards = `what ${nameOfNode(master)} has written since`;
       return [
         saveRemedy(node),
-        { ...promotion, command: `${promotion.command} --allow-data-loss`, discards },
+        { ...promotion, command: plusFlags(promotion.command, '--allow-data-loss'), discards },
       ];
     }
   }
@@ -215,11 +206,15 @@ function busRemedies(topology: Topology, master: ClusterNode | undefined, heir: 
   ];
 }
 
-function takeover(topology: Topology, replica: ClusterNode, text: string): Remedy {
+function takeover(
+  topology: Topology,
+  replica: ClusterNode,
+  text: string,
+): Remedy & { command: AdvisedCommand } {
   return {
     action: 'run',
     text,
-    command: commandLine`trib failover ${seedsOf(topology)} ${argumentFor(replica)} --takeover`,
+    command: advice`trib failover ${seedsOf(topology)} ${argumentFor(replica)} --takeover`,
   };
 }
 
@@ -253,9 +248,9 @@ function promotionRemedies(
     ? [
         inspect(
           'A replica may be elected within seconds. See whether and when',
-          commandLine`trib check ${seedsOf(topology)}`,
+          advice`trib check ${seedsOf(topology)}`,
         ),
-        alternative(withPlural({ ...promotion, text: otherwise(text) }, otherwise(plural))),
+        asAlternative(withPlural({ ...promotion, text: otherwise(text) }, otherwise(plural))),
       ]
     : [promotion];
   return [...movedRemedies(topology), ...promotions, ...returnRemedies(topology, master, heir)];
@@ -364,12 +359,12 @@ function lastRemedies(topology: Topology, recovery: Recovery, master: ClusterNod
         ? 'If the data is gone for good, serve the slots without it'
         : `If the data of these ${lost.length} shards is gone for good, serve their slots without it`,
     discards: lossesOf(topology, lost).join(', and '),
-    command: `${fixLine(topology, recovery)}${hasOldCopies ? ' --allow-data-loss' : ''}`,
+    command: plusFlags(fixLine(topology, recovery), ...(hasOldCopies ? ['--allow-data-loss'] : [])),
   };
   const restore = inspect(
     'If you then restore a backup, take only the files of those slots: the others would bring back deleted keys',
   );
-  return [...remedies, ...[giveUp, ...(hasOldCopies ? [] : [restore])].map(alternative)];
+  return [...remedies, ...[giveUp, ...(hasOldCopies ? [] : [restore])].map(asAlternative)];
 }
 
 function shardStartRemedy(recovery: Recovery, master: ClusterNode, down: readonly ClusterNode[]): Remedy {

@@ -1,6 +1,6 @@
 /** Reports the servers that answer at a given address, but are no members of the cluster. Pure. */
 
-import { commandLine } from '../../core/advice.ts';
+import { advice, asAlternative, type Remedy } from '../../core/advice.ts';
 import { counted } from '../../core/counted.ts';
 import { sameAddress } from '../../protocol/text/addresses.ts';
 import type { Finding } from '../findings/finding.ts';
@@ -8,8 +8,7 @@ import { hasLostItsAddress, isAlone, isUp } from '../model/node-state.ts';
 import type { ClusterNode, Topology } from '../model/topology.ts';
 import { nameOfNode, replicasOf, slotHolders } from '../model/topology.ts';
 import { saveRemedy } from '../remedies/for-findings.ts';
-import type { Remedy } from '../remedies/remedy.ts';
-import { alternative, forSeveral, inspect, seedsOf } from '../remedies/remedy.ts';
+import { inspect, seedsOf } from '../remedies/remedy.ts';
 import { cause, reportCopy } from './cause-finding.ts';
 import { keysOf } from './copies.ts';
 import type { Recovery } from './recovery.ts';
@@ -44,14 +43,14 @@ export function outdatedFileRemedy(topology: Topology, node: ClusterNode): Remed
   const name = nameOfNode(node);
   return inspect(
     `If ${name} is that master, stop it, move only its nodes.conf away, and start it again. Then bring it back with its keys`,
-    commandLine`trib fix ${seedsOf(topology, [node])}`,
+    advice`trib fix ${seedsOf(topology, [node])}`,
   );
 }
 
 function newShardRemedy(topology: Topology, node: ClusterNode): Remedy {
   return inspect(
     'To make it a shard again, resolve the errors first, then add it',
-    commandLine`trib scale ${seedsOf(topology)} --add ${nameOfNode(node)} --replicas 0`,
+    advice`trib scale ${seedsOf(topology)} --add ${nameOfNode(node)} --replicas 0`,
   );
 }
 
@@ -65,20 +64,20 @@ export function outsiderFindings(topology: Topology, { outages }: Recovery): Fin
       const add: Remedy = {
         action: 'inspect',
         text: `To make it a replica, resolve the errors first${isUsed ? ', restart it without its data and nodes.conf' : ''}, then add it`,
-        command: commandLine`trib add-node ${nameOfNode(node)} ${seedsOf(topology)} --replica`,
+        command: advice`trib add-node ${nameOfNode(node)} ${seedsOf(topology)} --replica`,
         ...(keysOf(node) > 0 && { discards: `its ${counted(keysOf(node), 'key')}` }),
-        [forSeveral]: {
+        several: {
           text: 'To make them replicas, resolve the errors first, then add each',
-          command: commandLine`trib add-node NEW_HOST:PORT ${seedsOf(topology)} --replica`,
+          command: advice`trib add-node NEW_HOST:PORT ${seedsOf(topology)} --replica`,
         },
       };
       const ways =
-        isUsed || !lacksShard(topology) ? [add] : [newShardRemedy(topology, node), alternative(add)];
+        isUsed || !lacksShard(topology) ? [add] : [newShardRemedy(topology, node), asAlternative(add)];
       const remedies = isAlone(node) ? [...(keysOf(node) > 0 ? [saveRemedy(node)] : []), ...ways] : [];
       return {
         ...cause('outsider', message, [node], remedies),
         ...(isAlone(node) &&
-          !isUsed && { [forSeveral]: { noun: 'empty nodes', predicate: 'are not members of this cluster' } }),
+          !isUsed && { several: { noun: 'empty nodes', predicate: 'are not members of this cluster' } }),
         severity: 'warning',
         copies: [reportCopy(node)],
       };

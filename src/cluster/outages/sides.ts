@@ -1,5 +1,5 @@
 /** Finds groups of nodes that are apart, and the masters that would lose their keys if the groups joined. Pure. */
-import { advice } from '../../core/advice.ts';
+import { advice, say } from '../../core/advice.ts';
 import { counted } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
@@ -125,7 +125,7 @@ export function rivalry({ winner, loser }: Rivals, seeds: string): TribError {
     'unsafe',
     `${nameOfNode(winner)} has replaced ${nameOfNode(loser)}, which does not know that, and would delete its ${counted(keysOf(loser), 'key')} if they met.`,
     {
-      hint: `No node was reconnected. To see the copies and how to keep them: ${advice`trib check ${seeds}`}`,
+      hint: say`No node was reconnected. To see the copies and how to keep them: ${advice`trib check ${seeds}`}`,
     },
   );
 }

@@ -1,6 +1,6 @@
 /** Finds the causes and remedies for groups of nodes that are apart, and the copies that joining them would overwrite. Pure. */
 
-import { commandLine } from '../../core/advice.ts';
+import { advice, asAlternative, type Remedy } from '../../core/advice.ts';
 import { counted } from '../../core/counted.ts';
 import { formatRanges } from '../../protocol/slots/slot-set.ts';
 import type { Finding } from '../findings/finding.ts';
@@ -16,7 +16,7 @@ import {
 } from '../model/topology.ts';
 import { choicesBeside, fixRemedy, lossyFix } from '../remedies/by-fix.ts';
 import { savedFileOf, saveRemedy } from '../remedies/for-findings.ts';
-import { alternative, inspect, type Remedy, seedsOf } from '../remedies/remedy.ts';
+import { inspect, seedsOf } from '../remedies/remedy.ts';
 import { cause, holdings, reportCopy } from './cause-finding.ts';
 import { hasAllWritesOf, keysOf, lagBehind, slotsFollowedBy } from './copies.ts';
 import type { Recovery } from './recovery.ts';
@@ -66,7 +66,7 @@ export function splitFindings(topology: Topology, recovery: Recovery): Finding[]
   const next: Remedy[] = isPartitioned
     ? [connect]
     : areTwoClusters
-      ? [separate, alternative({ ...join, text: 'Or join them' })]
+      ? [separate, asAlternative({ ...join, text: 'Or join them' })]
       : [join];
   return [
     {
@@ -96,7 +96,7 @@ function restoreRemedies(topology: Topology, rivals: Recovery['rivals']): Remedy
     .map(({ loser, slots }) => ({
       action: 'run',
       text: `Bring back the saved keys of ${nameOfNode(loser)}`,
-      command: commandLine`trib restore ${savedFileOf(loser)} ${seedsOf(topology)} --range ${formatRanges(slots.ranges(), ',')}`,
+      command: advice`trib restore ${savedFileOf(loser)} ${seedsOf(topology)} --range ${formatRanges(slots.ranges(), ',')}`,
     }));
 }
 

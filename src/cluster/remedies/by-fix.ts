@@ -1,5 +1,5 @@
 /** Decides whether `trib fix` is advised, with which arguments, and names what it discards. Pure. */
-import { commandLine } from '../../core/advice.ts';
+import { type AdvisedCommand, advice, asAlternative, plusFlags, type Remedy } from '../../core/advice.ts';
 import { listRanges, SlotSet } from '../../protocol/slots/slot-set.ts';
 import { isAlone, isUp } from '../model/node-state.ts';
 import {
@@ -22,10 +22,10 @@ import {
   writesAtRisk,
 } from '../outages/recovery.ts';
 import { checkAgain } from './for-findings.ts';
-import { alternative, type Remedy, seedsOf } from './remedy.ts';
+import { seedsOf } from './remedy.ts';
 
 /** The `trib fix` that repairs the cluster and gives up nothing. Undefined if the operator or an election comes first. */
-export function fixCommand(topology: Topology, recovery: Recovery): string | undefined {
+export function fixCommand(topology: Topology, recovery: Recovery): AdvisedCommand | undefined {
   return needsOperator(topology, recovery) || awaitsElection(topology, recovery)
     ? undefined
     : fixLine(topology, recovery);
@@ -51,7 +51,7 @@ function mayBeCutOff(node: ClusterNode, { reconnect }: Recovery): boolean {
 }
 
 /** Names nodes that some have forgotten: newer servers pass a FORGET on, so that soon none may know them. */
-export function fixLine(topology: Topology, { outages }: Recovery): string {
+export function fixLine(topology: Topology, { outages }: Recovery): AdvisedCommand {
   const views = distinctViews(viewsOf(topology)).filter((view) => !isAlone({ view }));
   const forgotten = topology.nodes.filter(
     (node) =>
@@ -64,7 +64,7 @@ export function fixLine(topology: Topology, { outages }: Recovery): string {
       }),
   );
   const replaces = outages.some((outage) => replacesUnreachable(topology, outage));
-  return commandLine`trib fix ${seedsOf(topology, forgotten)} ${replaces ? ['--fix-with-unreachable-masters'] : []}`;
+  return advice`trib fix ${seedsOf(topology, forgotten)} ${replaces ? ['--fix-with-unreachable-masters'] : []}`;
 }
 
 /** Advises `trib fix` if it would run. */
@@ -97,7 +97,12 @@ export function lossesOf(topology: Topology, outages: readonly Outage[]): string
 export function lossyFix(topology: Topology, recovery: Recovery, text: string, loss: string): Remedy {
   if (awaitsElection(topology, recovery)) return checkAgain(topology);
   const discards = [loss, ...lossesOf(topology, recovery.outages)].join(', and ');
-  return { action: 'run', text, discards, command: `${fixLine(topology, recovery)} --allow-data-loss` };
+  return {
+    action: 'run',
+    text,
+    discards,
+    command: plusFlags(fixLine(topology, recovery), '--allow-data-loss'),
+  };
 }
 
 /** The ways on if replicas have more than their masters. Other shards can change meanwhile, so a promotion is followed by a new check. */
@@ -107,14 +112,16 @@ export function choicesBeside(topology: Topology, recovery: Recovery, ahead: rea
       action: 'run',
       text: `If ${nameOfNode(replica)} has the right data, promote it`,
       discards: 'what only its master has',
-      command: commandLine`trib failover ${seedsOf(topology)} ${nameOfNode(replica)} --takeover --allow-data-loss`,
+      command: advice`trib failover ${seedsOf(topology)} ${nameOfNode(replica)} --takeover --allow-data-loss`,
     }),
   );
   const loss = ahead.map((one) => one.loss).join(' and ');
   return [
     ...promotions,
     { ...checkAgain(topology), text: 'Then check again' },
-    alternative(lossyFix(topology, recovery, 'If the master has the right data, reconnect the nodes', loss)),
+    asAlternative(
+      lossyFix(topology, recovery, 'If the master has the right data, reconnect the nodes', loss),
+    ),
   ];
 }
 

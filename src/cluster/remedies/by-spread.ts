@@ -1,13 +1,13 @@
 /** Advises `trib replicate --spread` for the findings that it would mend. Pure. */
 
-import { commandLine } from '../../core/advice.ts';
+import { advice, type Remedy } from '../../core/advice.ts';
 import { sumOf } from '../../core/collections.ts';
 import { counted } from '../../core/counted.ts';
 import { findSharedFiles } from '../checks/data-files.ts';
 import { type ClusterNode, nodeById, type Topology } from '../model/topology.ts';
 import { canSpread, type PlaceKind, placeOf } from '../placement/master-spread.ts';
 import { type ReplicaMove, spreadingMoves } from '../placement/replica-spread.ts';
-import { argumentFor, inspect, type Remedy, seedsOf } from './remedy.ts';
+import { argumentFor, inspect, seedsOf } from './remedy.ts';
 
 /** For a replica that shares a place with its master. Undefined unless it would leave, and fewer would share one afterwards. */
 export function separatingRemedies(
@@ -32,7 +32,7 @@ export function loneMasterRemedies(topology: Topology, ids: readonly string[]): 
   const spread = left.length < ids.length ? [spreadRemedy(topology)] : [];
   const master = nodeById(topology, left[0] ?? '');
   if (master === undefined) return spread;
-  const add = commandLine`trib add-node NEW_HOST:PORT ${seedsOf(topology)} --replica --master-id ${argumentFor(master)}`;
+  const add = advice`trib add-node NEW_HOST:PORT ${seedsOf(topology)} --replica --master-id ${argumentFor(master)}`;
   return [...spread, inspect(left.length > 1 ? 'Add replicas until each master has one' : 'Add one', add)];
 }
 
@@ -45,6 +45,6 @@ function spreadRemedy(topology: Topology): Remedy {
   return {
     action: 'run',
     text: `Give ${counted(spreadingMoves(topology).length, 'replica')} another master`,
-    command: commandLine`trib replicate ${seedsOf(topology)} --spread`,
+    command: advice`trib replicate ${seedsOf(topology)} --spread`,
   };
 }

@@ -1,6 +1,6 @@
 /** Finds the remedies for single nodes, and for findings that do not depend on where the data is. Pure. */
 
-import { commandLine } from '../../core/advice.ts';
+import { type AdvisedCommand, advice, asAlternative, type Remedy } from '../../core/advice.ts';
 import { BUS_PORT_OFFSET } from '../../core/ports.ts';
 import { shortList } from '../../core/short-list.ts';
 import { formatAddress, sameAddress } from '../../protocol/text/addresses.ts';
@@ -31,20 +31,10 @@ import { secondsGone } from '../outages/copy-age.ts';
 import { peersOf } from '../outages/sides.ts';
 import { fewestMasters } from '../placement/new-cluster.ts';
 import { loneMasterRemedies } from './by-spread.ts';
-import {
-  alternative,
-  argumentFor,
-  forSeveral,
-  inspect,
-  type Remedy,
-  redisCli,
-  seedsOf,
-  waitRemedy,
-  withPlural,
-} from './remedy.ts';
+import { argumentFor, inspect, redisCli, seedsOf, waitRemedy, withPlural } from './remedy.ts';
 
 /** `fix`: makes the remedy that runs `trib fix`. Empty if the message suffices or nothing has to be done. */
-export function remediesFor(
+export function remediesOfFinding(
   finding: Finding,
   topology: Topology,
   fix: (text: string) => Remedy,
@@ -75,7 +65,7 @@ export function remediesFor(
       const text = 'If it has just returned, wait: the others accept it within twice the node timeout';
       return [
         { action: 'wait', text },
-        alternative({ ...open, text: `Otherwise open its bus port ${node.busPort} to them` }),
+        asAlternative({ ...open, text: `Otherwise open its bus port ${node.busPort} to them` }),
       ];
     }
     case 'broken-link':
@@ -117,7 +107,7 @@ export function remediesFor(
     case 'replica-behind':
       return [
         waitRemedy(topology, 'Wait for it', '--for', 'replicas'),
-        alternative(inspect('If it does not catch up, check the load and the network of its host')),
+        asAlternative(inspect('If it does not catch up, check the load and the network of its host')),
       ];
     case 'master-without-replica':
       return slotHolders(topology).every(isUp) ? loneMasterRemedies(topology, finding.nodes) : [];
@@ -135,7 +125,7 @@ export function remediesFor(
     case 'no-failover-majority':
       return [moreVotersRemedy(topology)];
     case 'incompatible-servers':
-      return [inspect('Remove the nodes of one kind', commandLine`trib del-node ${seed} NODE --drain`)];
+      return [inspect('Remove the nodes of one kind', advice`trib del-node ${seed} NODE --drain`)];
     default:
       return [];
   }
@@ -144,8 +134,8 @@ export function remediesFor(
 /** For a replica beside its master. The finding has its own remedy if another master for it would help. */
 function relocatingRemedies(topology: Topology, replica: ClusterNode): Remedy[] {
   if (!slotHolders(topology).every(isUp)) return [];
-  const lineFor = (name: string): string =>
-    commandLine`trib replace-node ${seedsOf(topology)} ${name} NEW_HOST:PORT`;
+  const lineFor = (name: string): AdvisedCommand =>
+    advice`trib replace-node ${seedsOf(topology)} ${name} NEW_HOST:PORT`;
   const textFor = (name: string): string =>
     `Replace ${name} with an empty node that shares no host or zone with its master`;
   return [
@@ -157,15 +147,12 @@ function relocatingRemedies(topology: Topology, replica: ClusterNode): Remedy[] 
 function moreVotersRemedy(topology: Topology): Remedy {
   const seeds = seedsOf(topology);
   if (mastersOf(topology).filter((master) => master.slotCount > 0 || isUp(master)).length >= fewestMasters)
-    return inspect(
-      'Give slots to the empty masters',
-      commandLine`trib rebalance ${seeds} --use-empty-masters`,
-    );
+    return inspect('Give slots to the empty masters', advice`trib rebalance ${seeds} --use-empty-masters`);
   const replicas = Math.max(...slotHolders(topology).map(({ id }) => replicasOf(topology, id).length));
   const shard = Array.from({ length: 1 + replicas }, () => 'NEW_HOST:PORT').join();
   return inspect(
     `Add shards until there are ${fewestMasters}`,
-    commandLine`trib scale ${seeds} --add ${shard} --replicas ${replicas}`,
+    advice`trib scale ${seeds} --add ${shard} --replicas ${replicas}`,
   );
 }
 
@@ -179,7 +166,7 @@ function movingRemedies(topology: Topology, { nodes }: Finding): Remedy[] {
   return [
     inspect(
       'Move masters to further hosts or zones, until each has fewer than half of them',
-      commandLine`trib replace-node ${seedsOf(topology)} ${argumentFor(moved)} NEW_HOST:PORT`,
+      advice`trib replace-node ${seedsOf(topology)} ${argumentFor(moved)} NEW_HOST:PORT`,
     ),
   ];
 }
@@ -189,7 +176,7 @@ function mismatchRemedies(topology: Topology, node: ClusterNode, fix: (text: str
   if (ofBind.length > 0) return ofBind;
   return [
     fix('Make all nodes use the network that most of them use'),
-    alternative(
+    asAlternative(
       inspect('Or choose the address', redisCli(node, 'config', 'set', 'cluster-announce-ip', 'IP')),
     ),
   ];
@@ -214,11 +201,11 @@ function bindRemedies(topology: Topology, node: ClusterNode): Remedy[] {
 
 /** A node that was reset does not know that it had a cluster, whose other nodes may be down. */
 function loneRemedies({ unanswered = [] }: Topology, name: string): Remedy[] {
-  const create = inspect('Create a cluster', commandLine`trib create ${name} HOST:PORT HOST:PORT ...`);
-  const add = alternative(inspect('Or add it to one', commandLine`trib add-node ${name} EXISTING_HOST:PORT`));
+  const create = inspect('Create a cluster', advice`trib create ${name} HOST:PORT HOST:PORT ...`);
+  const add = asAlternative(inspect('Or add it to one', advice`trib add-node ${name} EXISTING_HOST:PORT`));
   if (unanswered.length === 0) return [create, add];
   const text = `Nothing answers at ${shortList(unanswered.map(formatAddress))}. If a cluster ran there, start the node with the newest data on disk, and check again`;
-  return [{ action: 'start', text }, alternative({ ...create, text: 'Otherwise create a cluster' }), add];
+  return [{ action: 'start', text }, asAlternative({ ...create, text: 'Otherwise create a cluster' }), add];
 }
 
 /** A master that all others have forgotten leaves no trace but its slots, and deletes its keys once they are assigned. */
@@ -234,7 +221,7 @@ function forgottenShard({ slots }: Finding, topology: Topology): Remedy[] {
 }
 
 export function listRemedy(topology: Topology, text: string, command: 'check' | 'fix' = 'check'): Remedy {
-  return { action: 'list', text, command: commandLine`trib ${command} ${seedsOf(topology)},HOST:PORT` };
+  return { action: 'list', text, command: advice`trib ${command} ${seedsOf(topology)},HOST:PORT` };
 }
 
 /** A replica without a link to its master refuses to send a snapshot. */
@@ -264,7 +251,7 @@ function portRemedies(topology: Topology, node: ClusterNode): Remedy[] {
 /** Brings back a node that is not up. Not for a master that is gone and still has slots. */
 export function nodeRemedies(topology: Topology, node: ClusterNode): Remedy[] {
   const [name, nodes] = [nameOfNode(node), [node.id]];
-  const onNode = (text: string, command?: string): Remedy[] => [
+  const onNode = (text: string, command?: AdvisedCommand): Remedy[] => [
     { action: 'inspect', text, nodes, ...(command !== undefined && { command }) },
   ];
   switch (stateOf(topology, node)) {
@@ -276,7 +263,7 @@ export function nodeRemedies(topology: Topology, node: ClusterNode): Remedy[] {
           action: 'wait',
           text: `Wait until ${name} has loaded its data`,
           nodes,
-          [forSeveral]: { text: 'Wait until they have loaded their data' },
+          several: { text: 'Wait until they have loaded their data' },
         },
       ];
     case 'busy':
@@ -347,10 +334,10 @@ function startRemedies(topology: Topology, node: ClusterNode): Remedy[] {
       withPlural(
         removal(topology, node, 'Another node has its hostname now. Remove its old ID'),
         'Other nodes have their hostnames now. Remove the old IDs, and any other dead node',
-        commandLine`trib del-node ${seedsOf(topology)} --failed`,
+        advice`trib del-node ${seedsOf(topology)} --failed`,
       ),
     ];
-  const remove = alternative(removal(topology, node, 'Or remove it'));
+  const remove = asAlternative(removal(topology, node, 'Or remove it'));
   return [
     ...saves,
     start,
@@ -358,7 +345,7 @@ function startRemedies(topology: Topology, node: ClusterNode): Remedy[] {
     withPlural(
       remove,
       'Or remove each, or all with --failed',
-      commandLine`trib del-node ${seedsOf(topology)} NODE`,
+      advice`trib del-node ${seedsOf(topology)} NODE`,
     ),
   ];
 }
@@ -371,9 +358,9 @@ function replacementRemedies(topology: Topology, node: ClusterNode): Remedy[] {
       ? holders.every(({ view }) => view !== undefined && hasTrait(versionFrom(view), 'shard-ids'))
       : holders.some(({ id }) => id === node.masterId);
   if (!isShardKnown || !holders.every(isUp)) return [];
-  const lineFor = (name: string): string =>
-    commandLine`trib replace-node ${seedsOf(topology)} ${name} NEW_HOST:PORT --copy-setup`;
-  const replace = alternative(inspect('Or replace it with an empty node', lineFor(argumentFor(node))));
+  const lineFor = (name: string): AdvisedCommand =>
+    advice`trib replace-node ${seedsOf(topology)} ${name} NEW_HOST:PORT --copy-setup`;
+  const replace = asAlternative(inspect('Or replace it with an empty node', lineFor(argumentFor(node))));
   return [withPlural(replace, 'Or replace each with an empty node', lineFor('NODE'))];
 }
 
@@ -401,14 +388,14 @@ export function checkAgain(topology: Topology): Remedy {
   return {
     action: 'wait',
     text: 'Resolve the other errors first, then check again',
-    command: commandLine`trib check ${seedsOf(topology)}`,
+    command: advice`trib check ${seedsOf(topology)}`,
   };
 }
 
 function removal(topology: Topology, node: ClusterNode, text: string): Remedy {
   // Peers drop the address of an old ID as soon as they reach the node that has taken it.
   const name = stateOf(topology, node) === 'down' ? argumentFor(node) : node.id;
-  return { action: 'run', text, command: commandLine`trib del-node ${seedsOf(topology)} ${name}` };
+  return { action: 'run', text, command: advice`trib del-node ${seedsOf(topology)} ${name}` };
 }
 
 /** False while slots or the keys of replicas depend on the node, or a node that is loading could not forget it. */
@@ -433,10 +420,10 @@ function removals(topology: Topology): Remedy[] {
     const strangers = views.filter((view) => lineIn(view, node.id) === undefined);
     const member = strangers.find(({ id }) => node.view && lineIn(node.view, id));
     if (member === undefined || node.slotCount > 0 || 2 * strangers.length < views.length) return [];
-    return alternative(
+    return asAlternative(
       inspect(
         `If you have removed ${nameOfNode(node)}, finish that instead, because fix would bring it back`,
-        commandLine`trib del-node ${nameOfNode(member)} ${nameOfNode(node)} --if-exists`,
+        advice`trib del-node ${nameOfNode(member)} ${nameOfNode(node)} --if-exists`,
       ),
     );
   });

@@ -4,11 +4,10 @@
  * deleted some since. Only a journal proves which. Without one, trib uses them only if nothing speaks for old copies. Pure.
  */
 
-import { advice } from '../../core/advice.ts';
+import { advice, asAlternative, asState, type Remedy, say, type Text } from '../../core/advice.ts';
 import { sumOf } from '../../core/collections.ts';
 import { counted } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
-import { asAlternative, asState, type HintPart } from '../../core/hint.ts';
 import { nameSlots, SlotSet } from '../../protocol/slots/slot-set.ts';
 import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
 import { cutOf } from '../../protocol/text/history.ts';
@@ -49,26 +48,25 @@ export function oldCopiesInDoubt(holder: Address, owner: Address, hidden: readon
   const [from, to] = [formatAddress(holder), formatAddress(owner)];
   const [keys, shared] = [sumOf(hidden, (one) => one.keys), sumOf(hidden, (one) => one.shared)];
   const gather = advice`trib fix ${to} --search-multiple-owners`;
-  const remove = `To delete them, and keep those that ${to} lacks in a file: ${advice`trib fix ${to} --delete-old-copies`}`;
+  const remove = say`To delete them, and keep those that ${to} lacks in a file: ${advice`trib fix ${to} --delete-old-copies`}`;
   // MIGRATE deletes the keys that it has sent, so an unfinished move leaves few on both masters.
-  const ways: (string | HintPart)[] =
+  const ways: (Text | Remedy)[] =
     2 * shared > keys && !hidden.every(({ mayHaveArrived }) => mayHaveArrived)
       ? [
           {
-            text: `As most are on both masters, they are probably old copies. ${remove}`,
-            role: 'step',
-            givesUpData: true,
+            text: say`As most are on both masters, they are probably old copies. ${remove}`,
+            discards: 'the old copies',
           },
           asAlternative(
-            `This gives them to ${to} instead, and so brings back keys that clients have deleted there: ${gather}`,
+            say`This gives them to ${to} instead, and so brings back keys that clients have deleted there: ${gather}`,
           ),
         ]
       : [
-          `If a move of these slots to ${from} was not finished, they are the only copies. To give them to ${to}: ${gather}`,
+          say`If a move of these slots to ${from} was not finished, they are the only copies. To give them to ${to}: ${gather}`,
           {
-            text: `If these slots have moved away from the shard of ${from}, they are old copies. ${remove}`,
-            role: 'alternative',
-            givesUpData: true,
+            text: say`If these slots have moved away from the shard of ${from}, they are old copies. ${remove}`,
+            alternative: true,
+            discards: 'the old copies',
           },
         ];
   return new TribError(

@@ -3,7 +3,7 @@
  * Pure: survey/slot-facts.ts queries the nodes.
  */
 
-import { commandLine } from '../../core/advice.ts';
+import { advice, asAlternative, type Remedy } from '../../core/advice.ts';
 import type { Severity } from '../../core/severity.ts';
 import { SLOT_COUNT } from '../../protocol/slots/key-slot.ts';
 import { listRanges, SlotSet } from '../../protocol/slots/slot-set.ts';
@@ -18,7 +18,7 @@ import {
   type Topology,
   viewsOf,
 } from '../model/topology.ts';
-import { alternative, describeRemedies, type Remedy, seedsOf } from '../remedies/remedy.ts';
+import { seedsOf } from '../remedies/remedy.ts';
 import { openSlotsOf } from './replica-slots.ts';
 
 export interface SlotFacts {
@@ -96,18 +96,18 @@ export function slotsWithStrays(topology: Topology, facts: SlotFacts): SlotSet {
 /** The finding for slots of which other masters than the owner hold keys; none if `slots` is empty. */
 export function misplacedKeys(topology: Topology, slots: SlotSet, severity: Severity): Finding[] {
   if (slots.size === 0) return [];
-  const command = commandLine`trib fix ${seedsOf(topology)} --search-multiple-owners`;
+  const command = advice`trib fix ${seedsOf(topology)} --search-multiple-owners`;
   const text = 'Move them to the owners. If they are old copies, keys that were deleted since come back';
-  const deletion = commandLine`trib fix ${seedsOf(topology)} --delete-old-copies`;
+  const deletion = advice`trib fix ${seedsOf(topology)} --delete-old-copies`;
   const remedies: Remedy[] = [
     { action: 'run', text, command },
-    alternative({
+    asAlternative({
       action: 'run',
       text: 'If these slots have moved away from there, delete the old copies',
       command: deletion,
     }),
   ];
   const message = `Keys of slots ${listRanges(slots.ranges())} are on masters that do not own them, where clients cannot reach them.`;
-  const cure = describeRemedies(remedies);
+  const cure = remedies;
   return [{ kind: 'misplaced-keys', severity, message, nodes: [], slots: slots.ranges(), remedies, cure }];
 }

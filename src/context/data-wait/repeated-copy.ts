@@ -1,7 +1,8 @@
 /** Words the end of a wait for a copy that starts again and again. Pure. */
+
 import type { Peer } from '../../client/peer.ts';
 import { raiseReplicaBuffer } from '../../cluster/remedies/remedy.ts';
-import { inMessage } from '../../core/advice.ts';
+import { say, type Text } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 
@@ -12,16 +13,16 @@ export interface RepeatedCopy {
   readonly starts: number;
 }
 
-export function describeRepeatedCopy({ node, master, starts }: RepeatedCopy): { text: string; hint: string } {
-  const [name, ofMaster] = [node, master].map(({ address }) => formatAddress(address));
+export function describeRepeatedCopy({ node, master, starts }: RepeatedCopy): { text: string; hint: Text } {
+  const [name, ofMaster] = [formatAddress(node.address), formatAddress(master.address)];
   return {
     text: `The copy for ${name} has begun ${starts} times, and has got no further than before.`,
-    hint: `Writes during a copy may overflow the client-output-buffer-limit of ${ofMaster}; its log says so. Raise that limit, and try again: ${inMessage(raiseReplicaBuffer(master))}\nIf its log shows timeouts instead, raise repl-timeout on both nodes.`,
+    hint: say`Writes during a copy may overflow the client-output-buffer-limit of ${ofMaster}; its log says so. Raise that limit, and try again: ${raiseReplicaBuffer(master)}\nIf its log shows timeouts instead, raise repl-timeout on both nodes.`,
   };
 }
 
 /** The error of a wait that has timed out, with this copy as its cause. */
 export function withRepeatedCopy(error: TribError, copy: RepeatedCopy): TribError {
   const { text, hint } = describeRepeatedCopy(copy);
-  return new TribError(error.code, `${error.message}\n${text}`, { hint, cause: error });
+  return new TribError(error.code, say`${error.text}\n${text}`, { hint, cause: error });
 }

@@ -3,10 +3,10 @@
 import { GaveUp } from '../../client/command.ts';
 import { namesOf } from '../../cluster/model/topology.ts';
 import type { Memory } from '../../cluster/settings/memory.ts';
+import { orWithFlag, say, type Text } from '../../core/advice.ts';
 import { byteCount } from '../../core/byte-count.ts';
 import { counted } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
-import { orWithFlag } from '../../core/hint.ts';
 import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
 import type { LiveReplica } from './replica-offsets.ts';
 import type { Checks } from './spot-check.ts';
@@ -62,8 +62,8 @@ export function keysEvicted(
 
 /** Keys are lost. Repeating the command or falling back to another engine would hide that. */
 export class KeysDropped extends TribError {
-  constructor(target: Address, message: string, hint?: string) {
-    super('failed', `*** ${message}`, {
+  constructor(target: Address, message: Text, hint?: string) {
+    super('failed', say`*** ${message}`, {
       reason: 'keys-lost',
       node: formatAddress(target),
       hint:

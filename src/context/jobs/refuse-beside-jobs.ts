@@ -5,9 +5,8 @@ import { findProblems } from '../../cluster/findings/health.ts';
 import type { Topology } from '../../cluster/model/topology.ts';
 import { seedsOf } from '../../cluster/remedies/remedy.ts';
 import { answeringMasters } from '../../cluster/slots/slot-facts.ts';
-import { advice } from '../../core/advice.ts';
+import { advice, joinText, orWithFlag, say } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
-import { orWithFlag } from '../../core/hint.ts';
 import { nameOfRef } from '../../plan/steps/step-kind.ts';
 import { Conflict } from './conflict.ts';
 import type { JobContext } from './job.ts';
@@ -48,10 +47,10 @@ export async function refuseBesideSync({ pool, clock }: JobContext, topology: To
 
 export function jobsRunning(jobs: readonly Answer[], topology: Topology, nowMs: number): TribError {
   const seed = seedsOf(topology);
-  return new Conflict(jobs.map(({ job }) => `*** ${describeJob(job, nowMs)}`).join('\n'), {
+  return new Conflict(joinText(jobs.map(({ job }) => `*** ${describeJob(job, nowMs)}`)), {
     reason: 'another-run-active',
     unchanged: true,
-    hint: `Wait until it ends. To show, pause or speed it up: ${advice`trib pace ${seed}`}`,
+    hint: say`Wait until it ends. To show, pause or speed it up: ${advice`trib pace ${seed}`}`,
   });
 }
 

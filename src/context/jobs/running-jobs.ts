@@ -7,6 +7,7 @@ import { ifFailed } from '../../client/command.ts';
 import type { Peer } from '../../client/peer.ts';
 import type { ClientPool } from '../../client/pool.ts';
 import { Subscription } from '../../client/subscription.ts';
+import { say } from '../../core/advice.ts';
 import { within } from '../../core/clock.ts';
 import { compareTexts } from '../../core/compare-texts.ts';
 import { TribError } from '../../core/errors.ts';
@@ -80,7 +81,7 @@ export async function requireAccessToJobs(pool: ClientPool, node: Peer): Promise
   } catch (error) {
     if (!(error instanceof TribError)) throw error;
     if (error.code !== 'auth') return;
-    throw new TribError('auth', `Cannot look for running jobs. ${error.message}`, {
+    throw new TribError('auth', say`Cannot look for running jobs. ${error.text}`, {
       hint: 'The user needs these ACL rules: &__trib__:* +pubsub +subscribe +publish',
     });
   }

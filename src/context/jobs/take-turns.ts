@@ -6,6 +6,7 @@
  */
 
 import type { ClusterNode } from '../../cluster/model/topology.ts';
+import { say } from '../../core/advice.ts';
 import { delay } from '../../core/clock.ts';
 import { compareTexts } from '../../core/compare-texts.ts';
 import { Interrupted } from '../../core/errors.ts';
@@ -51,7 +52,7 @@ export async function* inTurn<Result>(
         if (!(error instanceof Conflict) || context.clock.monotonicMs() > deadlineMs) throw error;
         // A job that stayed announced would keep the others from their attempts.
         context.job.close();
-        yield note(`${error.message} Trying again.`);
+        yield note(say`${error.text} Trying again.`);
       }
       await delay(context.clock, delayMs + context.random.below(delayMs));
       if (context.signal.aborted) throw new Interrupted();

@@ -6,9 +6,9 @@
 import type { ClientPool } from '../../client/pool.ts';
 import type { TribEvent } from '../../context/events.ts';
 import { warning } from '../../context/events.ts';
+import { adviceKey, distinctAdvice, joinText, orWithFlag, say } from '../../core/advice.ts';
 import { sumOf } from '../../core/collections.ts';
 import { isCausedBy, TribError } from '../../core/errors.ts';
-import { orWithFlag } from '../../core/hint.ts';
 import type { FailureReport } from '../../plan/reports.ts';
 import { type Facts, isWritten } from '../../preflight/facts.ts';
 import { FailoverUndone } from '../failovers/undone-failovers.ts';
@@ -35,10 +35,10 @@ export async function* accountForKeys(
 ): AsyncGenerator<TribEvent, Harm> {
   const { tally, guards, journal } = records;
   const { reported } = journal;
-  for (const message of new Set(reported.map((one) => one.message)))
-    yield warning(`An earlier run has reported this, and this one has not checked it again: ${message}`);
+  for (const message of distinctAdvice(reported.map((one) => one.message)))
+    yield warning(say`An earlier run has reported this, and this one has not checked it again: ${message}`);
   const earlier = reported.length > 0 && {
-    earlierFailures: [...new Map(reported.map((one) => [one.message, reportOf(one)])).values()],
+    earlierFailures: [...new Map(reported.map((one) => [adviceKey(one.message), reportOf(one)])).values()],
   };
   // A master that was not replaced has sent nothing.
   const flows = facts.flows.filter(
@@ -118,7 +118,7 @@ function withEvictionDoubt(found: Losses, doubt: string | undefined): Losses {
   if (doubt === undefined) return found;
   return {
     ...found,
-    doubt: [found.doubt ?? [], doubt].flat().join('\n'),
+    doubt: joinText([found.doubt ?? [], doubt].flat()),
     failures: [...(found.failures ?? []), ...byCounts('unknown', 'evicted', 0)],
   };
 }

@@ -5,11 +5,10 @@ import { answeringMasters } from '../../cluster/slots/slot-facts.ts';
 import type { Guards } from '../../context/guards/guards.ts';
 import { KeysEvicted } from '../../context/guards/stops.ts';
 import type { KeyBatch, TargetGuard } from '../../context/guards/target-guard.ts';
-import { advice } from '../../core/advice.ts';
+import { advice, joinText, orWithFlag, say, type Text } from '../../core/advice.ts';
 import { sumOf } from '../../core/collections.ts';
 import { counted } from '../../core/counted.ts';
 import { isCausedBy, TribError } from '../../core/errors.ts';
-import { orWithFlag } from '../../core/hint.ts';
 import type { Journal } from '../../move/journal/journal.ts';
 import type { Damage } from '../../move/journal/records.ts';
 import type { Account, FailureReport } from '../../plan/reports.ts';
@@ -59,9 +58,9 @@ export type Losses = Pick<Account, 'missing' | 'doubt' | 'lost' | 'lostSlots' | 
 /** The verdict of the moves, as errors and fields of the account. */
 export function lossesIn(damage: readonly Damage[]): Losses {
   const lost = damage.filter(({ is }) => is === 'lost');
-  const doubt = damage.flatMap(({ is, message }) => (is === 'unknown' ? message : [])).join('\n');
+  const doubt = joinText(damage.flatMap(({ is, message }) => (is === 'unknown' ? message : [])));
   const losses = damage.map(({ is, message, names, keys, hint }) => {
-    const lines = is === 'lost' ? [`*** ${message}`] : [message];
+    const lines = is === 'lost' ? [say`*** ${message}`] : [message];
     const listed =
       names.length === 0
         ? []
@@ -69,7 +68,7 @@ export function lossesIn(damage: readonly Damage[]): Losses {
             is === 'lost' ? 'The lost keys:' : 'The keys in question:',
             ...keyLines(names, Math.max(keys, names.length)),
           ];
-    return new TribError('failed', [...lines, ...listed].join('\n'), { hint });
+    return new TribError('failed', joinText([...lines, ...listed]), { hint });
   });
   const lostSlots = SlotSet.fromRanges(lost.flatMap(({ slots }) => slots)).ranges();
   return {
@@ -108,7 +107,7 @@ export async function findLosses(ended: Ended): Promise<Losses> {
     failures.filter(({ name }) => !judged.has(name)),
     guards.all.filter(({ id }) => others.some(({ target }) => target.id === id)),
   );
-  const doubt = [verdict.doubt, rest.doubt].filter(Boolean).join('\n');
+  const doubt = joinText([verdict.doubt || [], rest.doubt || []].flat());
   return {
     ...verdict,
     ...((verdict.failures ?? rest.failures) && {
@@ -148,15 +147,15 @@ async function findOtherLosses(
   if (dropped.length === 0 && verdict.is !== 'lost' && 'why' in verdict)
     return undecided(verdict, missing, ofFailures, ended);
   const messages = [
-    ...dropped.map(({ message }) => message),
+    ...dropped.map(({ text }) => text),
     ...(verdict.is === 'lost' ? [`*** ${verdict.why}`] : []),
   ];
   const names = missing.length === 0 ? [] : ['The sample lacks these keys:', ...keyLines(missing)];
   const [eviction] = probableEvictions(ended);
-  if (eviction !== undefined) messages.push(eviction.message);
-  const hint = eviction?.parts ?? dropped[0]?.parts ?? remedyFor(flows);
+  if (eviction !== undefined) messages.push(eviction.text);
+  const hint = eviction?.remedies ?? dropped[0]?.remedies ?? remedyFor(flows);
   return {
-    losses: [new TribError('failed', [...messages, ...names].join('\n'), { hint, cause: dropped[0] })],
+    losses: [new TribError('failed', joinText([...messages, ...names]), { hint, cause: dropped[0] })],
     missing,
     failures: byCounts('lost', 'count-differs', Math.max(missing.length, counts.shortfall)),
   };
@@ -213,7 +212,7 @@ async function lossesOfFailures(
   const unnamed = counts.shortfall - evicted - missing.length;
   const losses: TribError[] = [];
   const lost = (...lines: string[]): number =>
-    losses.push(new TribError('failed', lines.join('\n'), { hint: remedyFor(flows) }));
+    losses.push(new TribError('failed', joinText(lines), { hint: remedyFor(flows) }));
   const unless = 'They are lost, unless clients have deleted them or they have expired';
   if (missing.length > 0)
     lost(
@@ -312,9 +311,9 @@ function sentElsewhere(sent: number): TribError {
   );
 }
 
-function remedyFor(flows: readonly Flow[]): string {
+function remedyFor(flows: readonly Flow[]): Text {
   return flows.some(isMove)
-    ? `Copy the RDB file of the source now: it may have the keys until its next save. So may a backup, or the files of a node that is still down.\nThis restores all keys of such a FILE. It overwrites nothing, but can bring deleted keys back: ${advice`trib restore FILE HOST:PORT`}`
+    ? say`Copy the RDB file of the source now: it may have the keys until its next save. So may a backup, or the files of a node that is still down.\nThis restores all keys of such a FILE. It overwrites nothing, but can bring deleted keys back: ${advice`trib restore FILE HOST:PORT`}`
     : 'Run the command again to copy them.';
 }
 
@@ -323,7 +322,7 @@ function unverified(failed: string, { plan }: Facts): TribError {
     'failed',
     `${failed} no longer answers, so the keys that it received cannot be counted.`,
     {
-      hint: `See ${advice`trib check ${seedsOf(plan)}`}`,
+      hint: say`See ${advice`trib check ${seedsOf(plan)}`}`,
     },
   );
 }

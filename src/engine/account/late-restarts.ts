@@ -4,7 +4,7 @@ import { ifFailed } from '../../client/command.ts';
 import type { ClientPool } from '../../client/pool.ts';
 import { nodeById, type Topology } from '../../cluster/model/topology.ts';
 import { restartNote, type TribEvent, warning } from '../../context/events.ts';
-import { advice } from '../../core/advice.ts';
+import { advice, say } from '../../core/advice.ts';
 import { filterAsync, sumOf } from '../../core/collections.ts';
 import { counted } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
@@ -62,7 +62,7 @@ export async function warnOfRestartedSources(flows: readonly Flow[], recount: Re
     const keys = sumOf(await counting.catch(ifFailed([])));
     const message = unavoidable(
       'returning-keys',
-      `${source.name} has restarted with old copies of ${counted(keys, 'moved key')}, which clients do not see. See ${advice`trib check ${source.name}`}.`,
+      say`${source.name} has restarted with old copies of ${counted(keys, 'moved key')}, which clients do not see. See ${advice`trib check ${source.name}`}.`,
     );
     return keys === 0 ? [] : [warning(message)];
   };

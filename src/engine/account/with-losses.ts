@@ -1,8 +1,8 @@
 /** Joins the error that has stopped a plan with the losses and doubts of its account. Pure. */
 
 import { KeysDropped, KeysEvicted } from '../../context/guards/stops.ts';
+import { adviceKey, joinText, type Remedy } from '../../core/advice.ts';
 import { isCausedBy, TribError } from '../../core/errors.ts';
-import type { HintPart } from '../../core/hint.ts';
 import { KeysDiffer } from '../../transfer/keys-differ.ts';
 
 export interface Harm {
@@ -18,25 +18,25 @@ export function withLosses(failure: unknown, { errors, reason }: Harm): unknown 
     // A repair goes on after keys that differ, and knows them by the class of the error.
     if (reason === undefined || !(failure instanceof TribError) || failure instanceof KeysDiffer)
       return failure;
-    return new TribError(failure.code, failure.message, { ...failure.asCause, reason });
+    return new TribError(failure.code, failure.text, { ...failure.asCause, reason });
   }
   // A guard that stopped the plan has reported the same loss, with an older count.
   const isRepeated = [KeysDropped, KeysEvicted].some(
     (kind) => isCausedBy(failure, [kind]) && errors.some((loss) => isCausedBy(loss, [kind])),
   );
   const stops = failure instanceof TribError ? [failure] : [];
-  const message = [...(isRepeated ? [] : stops), ...errors].map((one) => one.message).join('\n');
+  const message = joinText([...(isRepeated ? [] : stops), ...errors].map(({ text }) => text));
   const all = [...stops, ...errors];
   const node = all.find((one) => one.node !== undefined)?.node;
   return new TribError('failed', message, { hint: joinHints(all), reason, node, cause: failure });
 }
 
 /** Leaves out a hint that has no new part. */
-function joinHints(errors: readonly TribError[]): HintPart[] {
-  const joined: HintPart[] = [];
-  for (const { parts } of errors) {
-    const known = new Set(joined.map(({ text }) => text));
-    if (!parts.every(({ text }) => known.has(text))) joined.push(...parts);
+function joinHints(errors: readonly TribError[]): Remedy[] {
+  const joined: Remedy[] = [];
+  for (const { remedies } of errors) {
+    const known = new Set(joined.map(adviceKey));
+    if (!remedies.every((remedy) => known.has(adviceKey(remedy)))) joined.push(...remedies);
   }
   return joined;
 }

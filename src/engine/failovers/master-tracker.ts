@@ -13,7 +13,7 @@ import { AddedSteps } from '../../context/added-steps.ts';
 import type { Failovers, StepContext } from '../../context/context.ts';
 import { type TribEvent, warning } from '../../context/events.ts';
 import type { Observer, Watch } from '../../context/observer.ts';
-import { advice } from '../../core/advice.ts';
+import { advice, say } from '../../core/advice.ts';
 import { within } from '../../core/clock.ts';
 import { poll } from '../../core/poll.ts';
 import type { MoveContext } from '../../move/context.ts';
@@ -119,7 +119,7 @@ export class MasterTracker implements Failovers {
           ),
         );
       const ending = presences[at] === 'there' ? undefined : this.#howItReturns(node);
-      if (ending !== undefined) emit(warning(`${name} ${ending}. Run ${advice`trib fix`} then.`));
+      if (ending !== undefined) emit(warning(say`${name} ${ending}. Run ${advice`trib fix`} then.`));
     }
   }
 

@@ -1,9 +1,9 @@
 /** Says what is known of the data when a run ends: safe, lost, or unknown and what was checked. Pure. */
 
+import { nothingChanged } from '../../core/advice.ts';
 import { sumOf } from '../../core/collections.ts';
 import { counted } from '../../core/counted.ts';
 import type { DataState } from '../../core/data-state.ts';
-import { nothingChanged } from '../../core/hint.ts';
 import type { Plan } from '../../plan/plan.ts';
 import type { Account, Doubt, FailureReport } from '../../plan/reports.ts';
 import type { Step } from '../../plan/steps/kinds.ts';

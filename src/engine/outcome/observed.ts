@@ -2,6 +2,7 @@
 
 import type { Finding } from '../../cluster/findings/finding.ts';
 import type { TribEvent } from '../../context/events.ts';
+import type { Text } from '../../core/advice.ts';
 import type { DataState } from '../../core/data-state.ts';
 import type { Plan } from '../../plan/plan.ts';
 import type { Account, Doubt } from '../../plan/reports.ts';
@@ -22,7 +23,7 @@ export class Observed {
   readonly keyNames = new Set<string>();
   /** Of the last check, and the warnings after it. */
   findings: readonly Finding[] = [];
-  warnings: string[] = [];
+  warnings: Text[] = [];
   refusals = 0;
   account: Account | undefined;
   readonly #steps: { readonly index: number; readonly step: Step; isFinished: boolean }[] = [];

@@ -5,7 +5,7 @@ import { nodeById, type Topology } from '../../cluster/model/topology.ts';
 import { seedsOf } from '../../cluster/remedies/remedy.ts';
 import type { Context } from '../../context/context.ts';
 import type { TribEvent } from '../../context/events.ts';
-import { advice } from '../../core/advice.ts';
+import { advice, distinctAdvice, joinText, say } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
 import { growing, poll } from '../../core/poll.ts';
 import { withNewIds } from '../../plan/after-wipe.ts';
@@ -56,15 +56,15 @@ export async function* confirmRequest(
       'connect',
       'The steps are done, but no node answers, so trib cannot check the result.',
       {
-        hint: `When the nodes are back, run ${advice`trib check ${seedsOf(plan)}`}`,
+        hint: say`When the nodes are back, run ${advice`trib check ${seedsOf(plan)}`}`,
       },
     );
   const unmet = unmetIn(after);
   if (unmet.length === 0) return after;
   const lines = ['The steps are done, but the request does not hold:', ...unmet.map(({ what }) => what)];
-  throw new TribError('failed', lines.join('\n  '), {
+  throw new TribError('failed', joinText(lines, '\n  '), {
     reason: 'request-unmet',
-    hint: [...new Set(unmet.map(({ how }) => how))],
+    hint: distinctAdvice(unmet.map(({ how }) => how)),
   });
 }
 

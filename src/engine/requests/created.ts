@@ -7,7 +7,7 @@ import { seedsOf } from '../../cluster/remedies/remedy.ts';
 import { type Context, joinLimits, stillWaiting } from '../../context/context.ts';
 import type { Finished } from '../../context/events.ts';
 import { type TribEvent, warning } from '../../context/events.ts';
-import { advice } from '../../core/advice.ts';
+import { advice, say } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
 import { poll } from '../../core/poll.ts';
 import { nodesInPlan } from '../../plan/assess.ts';
@@ -64,7 +64,7 @@ async function untilWritable(made: Topology, context: Context): Promise<void> {
     onWait: (reasons) => stillWaiting(context, reasons[0] as string, reasons.length),
     giveUp: ([example]) =>
       new TribError('timeout', `The cluster was created, but ${example}.`, {
-        hint: `See: ${advice`trib check ${seedsOf(made)}`}`,
+        hint: say`See: ${advice`trib check ${seedsOf(made)}`}`,
       }),
   });
 }

@@ -2,16 +2,16 @@
  * Deals with what failures have done to the shards and keys of an earlier run, before a later run goes on.
  */
 
-import { partsOfCures } from '../../cluster/findings/diagnosis.ts';
+import { curesOf } from '../../cluster/findings/diagnosis.ts';
 import { findProblems } from '../../cluster/findings/health.ts';
 import { nameOfNode, nodeById, type Topology } from '../../cluster/model/topology.ts';
 import { hasDeposed } from '../../cluster/outages/broken-moves.ts';
 import { saveRemedy } from '../../cluster/remedies/for-findings.ts';
-import { describeRemedy, seedsOf } from '../../cluster/remedies/remedy.ts';
+import { seedsOf } from '../../cluster/remedies/remedy.ts';
 import type { Context } from '../../context/context.ts';
 import type { Finished, TribEvent } from '../../context/events.ts';
 import { note } from '../../context/events.ts';
-import { advice } from '../../core/advice.ts';
+import { advice, describeRemedy, joinText, say } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
 import type { LeftJournal } from '../../move/journal/folder.ts';
 import { recoverySteps, refuseBesideUnfinished } from '../../move/recovery/earlier-runs.ts';
@@ -99,7 +99,7 @@ function refuseWhileTargetIsCutOff(plan: Plan, topology: Topology): void {
       {
         reason: 'data-at-risk',
         unchanged: true,
-        hint: `${describeRemedy(saveRemedy(target))}\nThen restore its network, or stop it, and continue: ${advice`trib resume ${nameOfNode(successor)}`}`,
+        hint: say`${describeRemedy(saveRemedy(target))}\nThen restore its network, or stop it, and continue: ${advice`trib resume ${nameOfNode(successor)}`}`,
       },
     );
   }
@@ -114,13 +114,10 @@ function refuseWhileReplicaIsAhead(left: readonly LeftJournal[], topology: Topol
   if (left.length === 0) return;
   const emptied = findProblems(topology).filter(({ kind }) => kind === 'master-lost-data');
   if (emptied.length === 0) return;
-  throw new TribError('unsafe', emptied.map(({ message }) => message).join('\n'), {
+  throw new TribError('unsafe', joinText(emptied.map(({ message }) => message)), {
     reason: 'data-at-risk',
     unchanged: true,
-    hint: [
-      ...partsOfCures(emptied, emptied),
-      `Afterwards, continue with: ${advice`trib resume ${seedsOf(topology)}`}`,
-    ],
+    hint: [...curesOf(emptied), say`Afterwards, continue with: ${advice`trib resume ${seedsOf(topology)}`}`],
   });
 }
 
@@ -156,7 +153,7 @@ export async function refuseReopened(plan: Plan, topology: Topology, context: Co
     'failed',
     `A source has restarted with old keys of ${nameSlots(new SlotSet(slots))}, which are open again.`,
     {
-      hint: `Run this, and then resume again: ${advice`trib fix ${seedsOf(topology)}`}`,
+      hint: say`Run this, and then resume again: ${advice`trib fix ${seedsOf(topology)}`}`,
     },
   );
 }

@@ -6,8 +6,8 @@
 import type { Topology } from '../../cluster/model/topology.ts';
 import type { Context } from '../../context/context.ts';
 import type { Finished, TribEvent } from '../../context/events.ts';
+import { asState } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
-import { asState } from '../../core/hint.ts';
 import { followFailovers, withSuccessions } from '../../plan/follow-failovers.ts';
 import type { Plan } from '../../plan/plan.ts';
 import { countMovedSlots } from '../../plan/slots-of-plan.ts';
@@ -88,6 +88,6 @@ export const onlyRepaired = asState('Nothing else was changed.');
 /** Corrects a refusal which says that nothing was changed, although a repair has come before it. */
 export function afterRepair(error: unknown): unknown {
   if (!(error instanceof TribError) || !error.asCause.unchanged) return error;
-  const hint = [onlyRepaired, ...error.parts];
-  return new TribError(error.code, error.message, { hint, cause: error });
+  const hint = [onlyRepaired, ...error.remedies];
+  return new TribError(error.code, error.text, { hint, cause: error });
 }

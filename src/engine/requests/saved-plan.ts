@@ -9,9 +9,8 @@ import { openSlotsOf } from '../../cluster/slots/replica-slots.ts';
 import type { Context } from '../../context/context.ts';
 import { joinLimits, stillWaiting } from '../../context/context.ts';
 import { type Finished, type TribEvent, warning } from '../../context/events.ts';
-import { advice } from '../../core/advice.ts';
+import { advice, hintText, joinText, remediesOf, say } from '../../core/advice.ts';
 import { messageOf, TribError } from '../../core/errors.ts';
-import { hintText, partsOf } from '../../core/hint.ts';
 import { poll } from '../../core/poll.ts';
 import type { LeftJournal } from '../../move/journal/folder.ts';
 import { isOfPlan, slotsOf } from '../../move/journal/left.ts';
@@ -106,11 +105,15 @@ async function* repairBesideStale(
   const { plan, actual: topology } = earlier;
   const { steps: recovery, hasOldCopies } = await recoveryOf(context.left, plan, topology, context);
   const reasons = whyStale(plan, topology);
-  const stale = new TribError('unsafe', `The plan no longer fits the cluster:\n  ${reasons.join('\n  ')}`, {
-    reason: 'plan-outdated',
-    unchanged: recovery.length === 0,
-    hint: [...(recovery.length > 0 ? [onlyRepaired] : []), ...partsOf(remedyFor(plan, topology))],
-  });
+  const stale = new TribError(
+    'unsafe',
+    say`The plan no longer fits the cluster:\n  ${joinText(reasons, '\n  ')}`,
+    {
+      reason: 'plan-outdated',
+      unchanged: recovery.length === 0,
+      hint: [...(recovery.length > 0 ? [onlyRepaired] : []), ...remediesOf(remedyFor(plan, topology))],
+    },
+  );
   // The keys of the journal do not depend on the rest of the plan.
   if (context.left.length > 0) {
     const repair = plainPlan('fix', topology.seed, recovery, plan.options);
@@ -120,7 +123,7 @@ async function* repairBesideStale(
       const finished = yield* runPlan(repair, topology, repairing);
       if (finished.outcome !== 'done') return finished;
     } catch (error) {
-      yield warning(`${stale.message}\n${hintText(remedyFor(plan, topology))}`);
+      yield warning(say`${stale.text}\n${hintText(remedyFor(plan, topology))}`);
       throw error;
     }
     // Old copies open their slots, which may have been the only obstacle.
@@ -181,7 +184,7 @@ async function refuseLeftOpen(before: Topology, context: WithJournals): Promise<
     `The move of ${nameSlots(open)} is not finished, and its plan, which trib resume needs, is not saved on this machine.`,
     {
       reason: 'unfinished-run',
-      hint: `If you have saved it with --plan, apply that file. This finishes only the open slots: ${advice`trib fix ${seedsOf(topology)}`}`,
+      hint: say`If you have saved it with --plan, apply that file. This finishes only the open slots: ${advice`trib fix ${seedsOf(topology)}`}`,
     },
   );
 }

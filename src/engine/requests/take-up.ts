@@ -14,7 +14,7 @@ import { seedsOf } from '../../cluster/remedies/remedy.ts';
 import type { Context } from '../../context/context.ts';
 import type { Finished, TribEvent } from '../../context/events.ts';
 import type { ZonedOptions } from '../../context/options.ts';
-import { advice } from '../../core/advice.ts';
+import { advice, say } from '../../core/advice.ts';
 import { counted } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
 import type { EarlierWork } from '../../plan/earlier/carry-over.ts';
@@ -115,7 +115,7 @@ export function refuseReplacedSource(node: ClusterNode, start: Start): void {
   throw new TribError('unsafe', message, {
     reason: 'plan-outdated',
     unchanged: true,
-    hint: `To finish draining the shard: ${advice`trib resume ${seedsOf(start.actual)}`}`,
+    hint: say`To finish draining the shard: ${advice`trib resume ${seedsOf(start.actual)}`}`,
   });
 }
 

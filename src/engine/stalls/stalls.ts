@@ -12,6 +12,7 @@ import { answeringNodes, type Topology } from '../../cluster/model/topology.ts';
 import { joinLimits, stillWaiting } from '../../context/context.ts';
 import { note, type TribEvent } from '../../context/events.ts';
 import type { Lock } from '../../context/jobs/lock.ts';
+import { joinText, say } from '../../core/advice.ts';
 import { anySignal } from '../../core/any-signal.ts';
 import { TribError } from '../../core/errors.ts';
 import { poll } from '../../core/poll.ts';
@@ -20,7 +21,7 @@ import { whyStale, withoutDoneMoves } from '../../plan/assess.ts';
 import { followFailovers } from '../../plan/follow-failovers.ts';
 import { operationTraits } from '../../plan/operation-traits.ts';
 import type { Plan, Step } from '../../plan/plan.ts';
-import type { RuleResult } from '../../plan/reports.ts';
+import type { PreflightResult } from '../../plan/reports.ts';
 import { countMovedSlots } from '../../plan/slots-of-plan.ts';
 import { stepsOf } from '../../plan/steps/kinds.ts';
 import { Inspector } from '../../preflight/inspector.ts';
@@ -36,7 +37,7 @@ interface Run {
   readonly plan: Plan;
   /** Before the first step. */
   readonly topology: Topology;
-  readonly approved: readonly RuleResult[];
+  readonly approved: readonly PreflightResult[];
   readonly lock: Lock;
   readonly tally: Tally;
 }
@@ -127,9 +128,9 @@ export class Stalls {
         await lock.takeAgain();
         return await this.#takeUp();
       } catch (error) {
-        const { message } = asFailure(error);
+        const { text } = asFailure(error);
         if ((await this.#expiry()) === undefined)
-          throw new TribError(expiry.code, `${expiry.message}\n${message}`, expiry.asCause);
+          throw new TribError(expiry.code, say`${expiry.text}\n${text}`, expiry.asCause);
       }
     }
     throw expiry;
@@ -184,7 +185,7 @@ export class Stalls {
       replacedIds: context.pool.directory.replaced,
     });
     const reasons = changes.length > 0 ? changes : whyStale(followFailovers(rest, now), now);
-    if (reasons.length > 0) throw new TribError('unsafe', reasons.join('\n'));
+    if (reasons.length > 0) throw new TribError('unsafe', joinText(reasons));
     const news = [...preflight(await new Inspector(context).inspect(rest, now), approved)];
     await this.#totals.catchUp(rest, now);
     for (const guard of context.guards.all) guard.forgetLag();

@@ -4,11 +4,19 @@
  */
 
 import { memoryOf } from '../../cluster/settings/memory.ts';
-import { advice } from '../../core/advice.ts';
+import {
+  advice,
+  type Hint,
+  hintText,
+  orWithFlag,
+  remediesOf,
+  say,
+  sentences,
+  type Text,
+  withFlag,
+} from '../../core/advice.ts';
 import { listOf } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
-import type { Hint } from '../../core/hint.ts';
-import { hintText, orWithFlag, partsOf, withFlag } from '../../core/hint.ts';
 import { formatRanges, type SlotRange } from '../../protocol/slots/slot-set.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import { infoNumber } from '../../protocol/text/info.ts';
@@ -34,7 +42,7 @@ import type { Ends } from '../ends.ts';
 interface Failure {
   readonly code: TribError['code'];
   /** State of the slots after the failure. */
-  readonly outcome: string;
+  readonly outcome: Text;
   /** Remedy for the next atomic migration; "" if unknown. */
   readonly advice: Hint;
   /** True if the slots are closed, the source has all keys, and the cause does not affect MIGRATE. */
@@ -48,10 +56,10 @@ interface Failure {
 export class AtomicMigrationFailed extends TribError {
   readonly failure: Failure;
 
-  constructor(message: string, failure: Failure) {
-    const flags = partsOf(failure.advice).flatMap((part) => part.flags ?? []);
-    const text = `${failure.outcome} ${hintText(failure.advice)}`.trim();
-    super(failure.code, message, { hint: flags.length === 0 ? text : { text, role: 'step', flags } });
+  constructor(message: Text, failure: Failure) {
+    const again = remediesOf(failure.advice).flatMap((remedy) => remedy.again ?? []);
+    const text = sentences(failure.outcome, hintText(failure.advice));
+    super(failure.code, message, { hint: again.length === 0 ? text : { text, again } });
     this.failure = failure;
   }
 }
@@ -109,12 +117,12 @@ function judge(said: string, targetEvicts: boolean, source = '', target = ''): P
   if (hasOpenSlots(said))
     return {
       advice: orWithFlag(
-        `Use --engine migrate, or close the open slots first: ${advice`trib fix ${source}`}`,
+        say`Use --engine migrate, or close the open slots first: ${advice`trib fix ${source}`}`,
         '--engine migrate',
       ),
     };
   if (lacksSlots(said))
-    return { outcome: `${source} does not own them any more. See ${advice`trib check ${source}`}.` };
+    return { outcome: say`${source} does not own them any more. See ${advice`trib check ${source}`}.` };
   if (isLateHandOver(said)) return { passesWith: 'stall' };
   return disagreesAboutOwner(said) ? { passesWith: 'gossip' } : {};
 }

@@ -4,7 +4,7 @@
  */
 
 import { KeysDropped } from '../../context/guards/stops.ts';
-import { withFlag } from '../../core/hint.ts';
+import { withFlag } from '../../core/advice.ts';
 import { formatRanges, type SlotRange } from '../../protocol/slots/slot-set.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import { type InfoFields, infoNumber, parseInfo } from '../../protocol/text/info.ts';

@@ -9,10 +9,10 @@ import { isWaitedFor } from '../../client/waiting.ts';
 import { clientPortRemedy } from '../../cluster/addresses/paths.ts';
 import { uninterruptible, waitFor } from '../../context/context.ts';
 import { nameOfEnds, note } from '../../context/events.ts';
+import { say, withFlag } from '../../core/advice.ts';
 import { within } from '../../core/clock.ts';
 import { roughly } from '../../core/duration.ts';
 import { TribError } from '../../core/errors.ts';
-import { withFlag } from '../../core/hint.ts';
 import { type Attempt, poll } from '../../core/poll.ts';
 import { nameOfRef } from '../../plan/steps/step-kind.ts';
 import { formatRanges, type SlotRange, SlotSet } from '../../protocol/slots/slot-set.ts';
@@ -299,7 +299,7 @@ export class AtomicMover {
       await this.#dialect.cancel(this.#ends, migration, this.#context.clock);
     // A source that has failed would only hold this up.
     else if (await cancelTask(this.#ends.target, migration.id))
-      this.#context.emit(note(`${this.#obstacle.message} trib has cancelled its atomic migration.`));
+      this.#context.emit(note(say`${this.#obstacle.text} trib has cancelled its atomic migration.`));
   }
 
   #ifStalled({ slots }: SlotMigration, stalledMs: number | undefined): AtomicMigrationFailed | undefined {

@@ -8,7 +8,7 @@ import type { NodeClient } from '../../client/node-client.ts';
 import { isFailing } from '../../cluster/model/merge.ts';
 import { type StepContext, waitFor } from '../../context/context.ts';
 import { note } from '../../context/events.ts';
-import { advice } from '../../core/advice.ts';
+import { advice, say } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
 import { formatRanges, SlotSet } from '../../protocol/slots/slot-set.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
@@ -76,7 +76,7 @@ export async function untilIdle({ source, target }: TaskEnds, context: StepConte
       `${node} is still busy with the atomic migration of slots ${formatRanges(task.slots, ',')} (${task.state}).`,
       {
         hint: isStuck(task)
-          ? `To cancel it, run ${advice`trib fix ${node}`}`
+          ? say`To cancel it, run ${advice`trib fix ${node}`}`
           : 'Run the command again when it has ended.',
       },
     );

@@ -1,16 +1,17 @@
 /** Defines a loss or doubt as a run has reported it, so that a retry of its request can say it again. */
 
 import * as v from 'valibot';
+import { type Remedy, remediesOf, type Text } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
-import { type HintPart, partsOf } from '../../core/hint.ts';
 import type { Plan } from '../../plan/plan.ts';
 import type { Damage } from './records.ts';
+import { remedySchema, textSchema } from './stored-advice.ts';
 
 export interface ReportedLoss {
   /** False if its run had only doubts. */
   readonly isLost: boolean;
-  readonly message: string;
-  readonly parts: readonly HintPart[];
+  readonly message: Text;
+  readonly parts: readonly Remedy[];
 }
 
 export interface LossListener {
@@ -26,18 +27,16 @@ export function reportedLosses(
 ): ReportedLoss[] {
   if (errors.length === 0) return [];
   const isLost = failure instanceof TribError && failure.reason === 'keys-lost';
-  return [...earlier.map(lossOfDamage), ...errors.map(({ message, parts }) => ({ isLost, message, parts }))];
+  return [
+    ...earlier.map(lossOfDamage),
+    ...errors.map(({ text, remedies }) => ({ isLost, message: text, parts: remedies })),
+  ];
 }
 
 export function lossOfDamage({ is, message, hint }: Damage): ReportedLoss {
-  return { isLost: is === 'lost', message, parts: partsOf(hint) };
+  return { isLost: is === 'lost', message, parts: remediesOf(hint) };
 }
 
 export function lossSchema(): v.GenericSchema<unknown, ReportedLoss> {
-  const part = v.object({
-    text: v.string(),
-    role: v.picklist(['step', 'alternative', 'state']),
-    givesUpData: v.exactOptional(v.boolean()),
-  });
-  return v.object({ isLost: v.boolean(), message: v.string(), parts: v.array(part) });
+  return v.object({ isLost: v.boolean(), message: textSchema(), parts: v.array(remedySchema()) });
 }

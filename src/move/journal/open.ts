@@ -4,10 +4,9 @@ import type { Topology } from '../../cluster/model/topology.ts';
 import { seedsOf } from '../../cluster/remedies/remedy.ts';
 import type { Context } from '../../context/context.ts';
 import { type TribEvent, warning } from '../../context/events.ts';
-import { advice } from '../../core/advice.ts';
+import { advice, asAlternative, type Remedy, say } from '../../core/advice.ts';
 import { counted } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
-import { asAlternative, type HintPart } from '../../core/hint.ts';
 import { folderOfTrib } from '../../core/home-folders.ts';
 import { operationTraits } from '../../plan/operation-traits.ts';
 import type { Plan } from '../../plan/plan.ts';
@@ -38,7 +37,7 @@ export function beginJournal(plan: Plan, context: Context): Journal {
   const onFailure = (error: TribError): void => {
     if (isDurable) throw error;
     context.emit(
-      warning(`${error.message} If this run is killed, a later one cannot count what it had moved.`),
+      warning(say`${error.text} If this run is killed, a later one cannot count what it had moved.`),
     );
   };
   return new Journal(
@@ -48,7 +47,7 @@ export function beginJournal(plan: Plan, context: Context): Journal {
 
 export function unfinishedMove(topology: Topology): TribEvent {
   return warning(
-    `A move from this machine did not finish. This finishes it, and checks its keys: ${advice`trib resume ${seedsOf(topology)}`}`,
+    say`A move from this machine did not finish. This finishes it, and checks its keys: ${advice`trib resume ${seedsOf(topology)}`}`,
   );
 }
 
@@ -69,8 +68,8 @@ export function blockedByUnfinished(missingKeys: number, topology: Topology, has
       unchanged: true,
       hint: [
         hasCopies
-          ? `This machine has copies. This puts them back, and finishes the move: ${resume}`
-          : `Copy the RDB or append only file of its source first. Then this says whether they are lost, and finishes the move: ${resume}`,
+          ? say`This machine has copies. This puts them back, and finishes the move: ${resume}`
+          : say`Copy the RDB or append only file of its source first. Then this says whether they are lost, and finishes the move: ${resume}`,
         toForget('If you have given up that move, and miss no keys', seedsOf(topology)),
       ],
     },
@@ -78,6 +77,6 @@ export function blockedByUnfinished(missingKeys: number, topology: Topology, has
 }
 
 /** The last part of a hint. */
-export function toForget(aim: string, seeds: string): HintPart {
-  return asAlternative(`${aim}: ${advice`trib resume ${seeds} --forget`}`);
+export function toForget(aim: string, seeds: string): Remedy {
+  return asAlternative(say`${aim}: ${advice`trib resume ${seeds} --forget`}`);
 }

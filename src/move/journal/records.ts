@@ -2,6 +2,7 @@
 
 import * as v from 'valibot';
 import type { Statistics } from '../../cluster/model/topology.ts';
+import type { Text } from '../../core/advice.ts';
 import { fieldSchemas } from '../../plan/field-schemas.ts';
 import type { NodeRef } from '../../plan/plan.ts';
 import type { FailureReport } from '../../plan/reports.ts';
@@ -9,6 +10,7 @@ import { checks, failureCauses } from '../../plan/reports.ts';
 import type { SlotRange } from '../../protocol/slots/slot-set.ts';
 import type { Reading } from '../../protocol/text/history.ts';
 import type { ServerVersion } from '../../protocol/text/server-replies.ts';
+import { textSchema } from './stored-advice.ts';
 
 /** A server process as trib saw it at one moment, for comparison after a failure. */
 export interface ServerStats extends NodeRef, Reading {
@@ -132,8 +134,8 @@ export type Leftover = readonly [database: number, name: string];
 export interface Damage extends FailureReport {
   /** Escaped names of some of the keys. */
   readonly names: readonly string[];
-  readonly message: string;
-  readonly hint: string;
+  readonly message: Text;
+  readonly hint: Text;
 }
 
 /** The files call an attempt "leg". */
@@ -183,11 +185,8 @@ export function damageSchema(): v.GenericSchema<unknown, Damage> {
     // trib 0.5 wrote these only in words.
     cause: v.fallback(v.picklist(failureCauses), 'target-failed'),
     checked: v.fallback(v.array(v.picklist(checks)), []),
-    message: v.pipe(
-      text,
-      v.transform((message) => message.replace(/^\*+ /, '')),
-    ),
-    hint: text,
+    message: textSchema(),
+    hint: textSchema(),
   });
 }
 

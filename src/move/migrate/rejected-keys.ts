@@ -2,7 +2,7 @@
 
 import type { NodeClient } from '../../client/node-client.ts';
 import { redisCli } from '../../cluster/remedies/remedy.ts';
-import { inMessage } from '../../core/advice.ts';
+import { joinText, say } from '../../core/advice.ts';
 import type { Clock } from '../../core/clock.ts';
 import { TribError } from '../../core/errors.ts';
 import { escapeKey } from '../../core/escape.ts';
@@ -28,7 +28,7 @@ export async function keysRejected(batch: SlotKeys, drained: DrainEnds, clock: C
   ];
   const [first] = missing;
   const repair = first && (await repairOfStream(first, ends.source, ends.target));
-  return new TribError('failed', lines.join('\n'), {
+  return new TribError('failed', joinText(lines), {
     reason: 'incompatible',
     node: target,
     hint: repair ?? 'Such a value is malformed, or needs a module or a newer server on the target.',
@@ -43,6 +43,6 @@ async function repairOfStream(key: Buffer, source: NodeClient, target: NodeClien
   const stream = fieldsOf(reply);
   const firstId = stream.get('length') === '0' ? afterAllEntries : stream.get('recorded-first-entry-id');
   const name = escapeKey(key) === key.toString() ? key.toString() : 'KEY';
-  const trim = inMessage(redisCli(source, 'xtrim', name, 'minid', firstId ?? 'FIRST_ID'));
-  return `This release cannot read a stream that XDEL and XTRIM have left with an empty node. This removes that node, and keeps all entries: ${trim}`;
+  const trim = redisCli(source, 'xtrim', name, 'minid', firstId ?? 'FIRST_ID');
+  return say`This release cannot read a stream that XDEL and XTRIM have left with an empty node. This removes that node, and keeps all entries: ${trim}`;
 }

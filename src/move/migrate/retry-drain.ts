@@ -3,6 +3,7 @@
 import { isTemporary, NotNow, ReplyError } from '../../client/command.ts';
 import type { StepContext } from '../../context/context.ts';
 import { answerOrFailover } from '../../context/context.ts';
+import { say } from '../../core/advice.ts';
 import type { TribError } from '../../core/errors.ts';
 import { type Attempt, retry } from '../../core/poll.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
@@ -42,7 +43,7 @@ export function retryDrain<Result>(
       if (!(error instanceof NotNow)) return error;
       const state = targetServes ? 'Its keys were not moved.' : 'The source keeps these keys.';
       const ifBroken = `Check whether it can reach ${formatAddress(targetForSource)}, and whether that node is at its maxclients.`;
-      const hint = `${whatToCheck(error, ifBroken)} ${state}`;
+      const hint = say`${whatToCheck(error, ifBroken)} ${state}`;
       return cannotSend(source.address, targetForSource, waitedMs, error.message, hint);
     },
   });

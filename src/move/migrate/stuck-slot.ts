@@ -3,9 +3,9 @@
  * Callers give the hint, since the remedy depends on the step.
  */
 
+import { type Hint, joinText } from '../../core/advice.ts';
 import { groupBy } from '../../core/collections.ts';
 import { TribError } from '../../core/errors.ts';
-import type { Hint } from '../../core/hint.ts';
 import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
 import { keyLines, keysOfSlots, type SlotKeys } from '../../transfer/keys-differ.ts';
 
@@ -43,7 +43,7 @@ export function stuckBecause(stuck: readonly StuckSlot[], why: WhyStuck): SlotKe
 /** Keys were left where they are because of their size; all others have moved. */
 export class KeysStay extends TribError {
   constructor(heading: string, stuck: readonly SlotKeys[], hint: Hint) {
-    super('unsafe', [heading, ...keyLines(keysOfSlots(stuck))].join('\n'), {
+    super('unsafe', joinText([heading, ...keyLines(keysOfSlots(stuck))]), {
       reason: 'service-at-risk',
       hint,
     });

@@ -1,9 +1,16 @@
 /** Builds the errors for keys that were not moved. */
 
 import { redisCli } from '../../cluster/remedies/remedy.ts';
-import { advice, inMessage } from '../../core/advice.ts';
+import {
+  type AdvisedCommand,
+  advice,
+  asAlternative,
+  joinText,
+  type Remedy,
+  say,
+  withFlag,
+} from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
-import { asAlternative, type HintPart, withFlag } from '../../core/hint.ts';
 import { formatRanges, SlotSet } from '../../protocol/slots/slot-set.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import { cutOf, hasRestarted } from '../../protocol/text/history.ts';
@@ -56,12 +63,12 @@ export function whyStuck(
 }
 
 /** An atomic migration sends a large collection in parts, but cannot take over an open slot. */
-function atomicWay({ step, sourceInfo, targetInfo }: Ends): HintPart[] {
+function atomicWay({ step, sourceInfo, targetInfo }: Ends): Remedy[] {
   if (![sourceInfo, targetInfo].every((info) => hasTrait(versionOf(info), 'atomic-migration'))) return [];
   const rollBack = advice`trib fix ${formatAddress(step.source.address)} --roll-back`;
   return [
     asAlternative(
-      `To let the servers move these slots instead, without copies, close them with ${rollBack}, and run your command again with --engine atomic.`,
+      say`To let the servers move these slots instead, without copies, close them with ${rollBack}, and run your command again with --engine atomic.`,
     ),
   ];
 }
@@ -81,8 +88,8 @@ function keysDiffer(
   );
   const mayReplace = !isSuccessor && !isRestarted && !hasFailedInReturn;
   const database = String(stuck[0]?.database ?? 0);
-  const onSource = (...words: string[]): string =>
-    inMessage(redisCli(source, ...(database === '0' ? [] : ['-n', database]), ...words));
+  const onSource = (...words: string[]): AdvisedCommand =>
+    redisCli(source, ...(database === '0' ? [] : ['-n', database]), ...words);
   const { host, port } = targetForSource;
   const login = target.acceptedCredentials && [
     'auth2',
@@ -91,14 +98,14 @@ function keysDiffer(
   ];
   const ways = [
     afterFailover,
-    `To read the target's copy, send ASKING there first. To keep it: ${onSource('del', 'KEY')}`,
-    `To keep the source's copy: ${onSource('migrate', host, String(port), 'KEY', database, '5000', 'replace', ...(login ?? []))}`,
+    say`To read the target's copy, send ASKING there first. To keep it: ${onSource('del', 'KEY')}`,
+    say`To keep the source's copy: ${onSource('migrate', host, String(port), 'KEY', database, '5000', 'replace', ...(login ?? []))}`,
   ];
   return differOnTwoNodes(
     source.address,
     target.address,
     stuck.map((keys) => ({ ...keys, nodes: [source.address, target.address] })),
-    `${stayOpen(stuck)} ${mayReplace ? chooseCopies : ways.join('\n')}\n${ofExpiry}`,
+    say`${stayOpen(stuck)} ${mayReplace ? chooseCopies : joinText(ways)}\n${ofExpiry}`,
     mayReplace,
   );
 }
@@ -107,10 +114,10 @@ function keysDiffer(
 export function keysRefused(ends: Ends, found: readonly SlotKeys[]): TribError {
   return new TribError(
     'unsafe',
-    [
+    joinText([
       `*** ${formatAddress(ends.source.address)} has key(s) too large for the allowed pause:`,
       ...keyLines(keysOfSlots(found)),
-    ].join('\n'),
+    ]),
     {
       hint: withFlag(
         'None of its slots were moved. Increase --max-pause, use --big-keys alone to send each such key alone, or use --big-keys skip to leave them.',

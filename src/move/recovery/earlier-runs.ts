@@ -4,12 +4,11 @@ import { nodeById, type Topology } from '../../cluster/model/topology.ts';
 import { seedsOf } from '../../cluster/remedies/remedy.ts';
 import type { Context } from '../../context/context.ts';
 import type { TribEvent } from '../../context/events.ts';
-import { advice } from '../../core/advice.ts';
+import { advice, asAlternative, say, withFlag } from '../../core/advice.ts';
 import { filterAsync, sumOf } from '../../core/collections.ts';
 import { counted } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
 import { ifSystemError } from '../../core/expected-errors.ts';
-import { asAlternative, withFlag } from '../../core/hint.ts';
 import { operationTraits } from '../../plan/operation-traits.ts';
 import type { Plan } from '../../plan/plan.ts';
 import { slotsOfPlan } from '../../plan/slots-of-plan.ts';
@@ -218,7 +217,7 @@ export async function refuseRollBackBeforePutBack(
       unchanged: true,
       reason: 'data-at-risk',
       hint: [
-        `This puts them back and finishes the move, which you can undo afterwards: ${advice`trib resume ${seedsOf(topology)}`}`,
+        say`This puts them back and finishes the move, which you can undo afterwards: ${advice`trib resume ${seedsOf(topology)}`}`,
         asAlternative(withFlag('To roll back anyway, add --allow-data-loss.', '--allow-data-loss')),
       ],
     },

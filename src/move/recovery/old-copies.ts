@@ -7,7 +7,7 @@ import { nodeById, type Topology } from '../../cluster/model/topology.ts';
 import { migrationsIn } from '../../cluster/slots/migrations.ts';
 import type { Outcome } from '../../context/context.ts';
 import { note, warning } from '../../context/events.ts';
-import { advice } from '../../core/advice.ts';
+import { advice, joinText, say } from '../../core/advice.ts';
 import { sumOf } from '../../core/collections.ts';
 import { counted } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
@@ -130,10 +130,10 @@ export function oldCopiesLeft(steps: readonly DeleteOldCopies[], isRefusal = fal
   const effect = isRefusal
     ? 'Nothing was changed, because this plan would show these copies to clients again.'
     : 'Clients do not see these copies.';
-  return new TribError(isRefusal ? 'unsafe' : 'failed', lines.join('\n'), {
+  return new TribError(isRefusal ? 'unsafe' : 'failed', joinText(lines), {
     reason: 'unfinished-run',
     node: steps[0] && nameOfRef(steps[0].node),
-    hint: `${effect} To delete them: ${advice`trib resume ${seeds}`}`,
+    hint: say`${effect} To delete them: ${advice`trib resume ${seeds}`}`,
   });
 }
 
@@ -151,7 +151,7 @@ export async function deleteOldCopies(step: DeleteOldCopies, context: MoveContex
     if (aside.count > 0)
       emit(
         warning(
-          `${nameOfRef(step.owner)} lacks ${counted(aside.count, 'key')} of these copies, as it does if clients have deleted them. They are kept in ${aside.path}. If your application misses them: ${advice`trib restore ${aside.path} ${nameOfRef(step.owner)}`}`,
+          say`${nameOfRef(step.owner)} lacks ${counted(aside.count, 'key')} of these copies, as it does if clients have deleted them. They are kept in ${aside.path}. If your application misses them: ${advice`trib restore ${aside.path} ${nameOfRef(step.owner)}`}`,
         ),
       );
   }

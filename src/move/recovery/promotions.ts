@@ -15,7 +15,7 @@ import type { Outcome } from '../../context/context.ts';
 import { DataWait, joinLimit } from '../../context/data-wait/wait.ts';
 import { note, warning } from '../../context/events.ts';
 import type { Watch } from '../../context/observer.ts';
-import { advice } from '../../core/advice.ts';
+import { advice, say } from '../../core/advice.ts';
 import { minBy } from '../../core/collections.ts';
 import { type NodeRef, nameOfRef, type Shard } from '../../plan/plan.ts';
 import type { Failover } from '../../plan/steps/failover.ts';
@@ -287,8 +287,8 @@ export class Promotions {
       watched.isUndecided = false;
       const next = restarted
         ? ''
-        : ` The cluster will not elect it either. See ${advice`trib check ${name}`}.`;
-      return emit(warning(`${event} trib does not promote ${name}: ${objection}.${next}`));
+        : say` The cluster will not elect it either. See ${advice`trib check ${name}`}.`;
+      return emit(warning(say`${event} trib does not promote ${name}: ${objection}.${next}`));
     }
     const [client, slots] = [pool.at(replica), seen?.slots ?? []];
     // TAKEOVER needs no votes. It is safe for a master without slots, because no slot changes its owner.

@@ -2,7 +2,7 @@
 
 import { ReplyError } from '../../client/command.ts';
 import { deletedKeysWarning, note, warning } from '../../context/events.ts';
-import { advice } from '../../core/advice.ts';
+import { advice, say, type Text } from '../../core/advice.ts';
 import { counted } from '../../core/counted.ts';
 import { type NodeRef, nameOfRef } from '../../plan/steps/step-kind.ts';
 import { nameSlots, SlotSet } from '../../protocol/slots/slot-set.ts';
@@ -102,12 +102,12 @@ export class Restorer {
   }
 
   /** Where the keys are that were not put back, and what to do with them. */
-  describeFiles(master: NodeRef): string[] {
+  describeFiles(master: NodeRef): Text[] {
     return Array.from(this.#files, ([reason, { count, path }]) => {
       const keys = `${counted(count, 'moved key was', 'moved keys were')} not put back`;
       return reason === 'changed'
         ? `${keys}, because clients may have created them anew or deleted them since. Their contents at the time of the move are in ${path}: load it into a spare server to compare, and then delete it.`
-        : `${keys}, because trib has not seen their batch end, and clients may have deleted or changed them since it was copied. Their copies are in ${path}. If your application misses them, this restores them and overwrites nothing: ${advice`trib restore ${path} ${nameOfRef(master)}`}`;
+        : say`${keys}, because trib has not seen their batch end, and clients may have deleted or changed them since it was copied. Their copies are in ${path}. If your application misses them, this restores them and overwrites nothing: ${advice`trib restore ${path} ${nameOfRef(master)}`}`;
     });
   }
 

@@ -1,8 +1,9 @@
 /** Lets the target of a move claim slots that the source has let go, if it has missed or lost that claim. */
+
 import { ifFailed } from '../../client/command.ts';
 import type { NodeClient } from '../../client/node-client.ts';
 import { peerOfLine } from '../../client/peer.ts';
-import { advice } from '../../core/advice.ts';
+import { advice, say } from '../../core/advice.ts';
 import { sumOf } from '../../core/collections.ts';
 import { counted } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
@@ -69,7 +70,7 @@ export async function refuseBesideOnlyCopy(
       {
         reason: 'data-at-risk',
         node: name,
-        hint: `Do not stop that server. Once it reaches the other nodes, this moves the keys to ${promoted}: ${advice`trib resume ${promoted}`}`,
+        hint: say`Do not stop that server. Once it reaches the other nodes, this moves the keys to ${promoted}: ${advice`trib resume ${promoted}`}`,
       },
     );
   }

@@ -4,7 +4,7 @@ import { peerOfLine } from '../../client/peer.ts';
 import { isFailing } from '../../cluster/model/merge.ts';
 import { type HiddenKeys, oldCopiesInDoubt, thoseInDoubt } from '../../cluster/slots/old-copies.ts';
 import { stillWaiting } from '../../context/context.ts';
-import { advice } from '../../core/advice.ts';
+import { advice, say } from '../../core/advice.ts';
 import { poll } from '../../core/poll.ts';
 import { isOfOtherShard, nodesOfShard, shardsIn } from '../../plan/shards.ts';
 import type { MoveSlots } from '../../plan/steps/move-slots.ts';
@@ -125,8 +125,8 @@ export async function recover(
   )
     await reviewTargets(context, 'finished');
   if (doubtful.length > 0) {
-    const { code, message, hint } = oldCopiesInDoubt(target.address, source.address, doubtful);
-    throw new MoveStopped(code, message, { hint });
+    const { code, text, remedies } = oldCopiesInDoubt(target.address, source.address, doubtful);
+    throw new MoveStopped(code, text, { hint: remedies });
   }
 
   // The move can go on, except for slots that a former target may still import, if it would take them on its return
@@ -233,14 +233,14 @@ export async function untilFormerTargetFollows(
       'timeout',
       `The move of ${nameSlots(held)} cannot end, because the former target ${name} has returned as a master.`,
       {
-        hint: `This makes it a replica, and finishes the move: ${advice`trib resume ${nameOfRef(ends.step.target)}`}`,
+        hint: say`This makes it a replica, and finishes the move: ${advice`trib resume ${nameOfRef(ends.step.target)}`}`,
       },
     );
   throw new MoveStopped(
     'timeout',
     `The move of ${nameSlots(held)} cannot end while the former target ${name} is down or cut off.`,
     {
-      hint: `Clients can use all keys meanwhile. If the slots were closed now, Valkey could make ${name} the master again when it returns, with its old data.\nStart ${name} as it is, or repair its network. If it is gone for good, remove it instead, and never start it with its old nodes.conf: ${advice`trib del-node ${nameOfRef(ends.step.target)} ${name}`}`,
+      hint: say`Clients can use all keys meanwhile. If the slots were closed now, Valkey could make ${name} the master again when it returns, with its old data.\nStart ${name} as it is, or repair its network. If it is gone for good, remove it instead, and never start it with its old nodes.conf: ${advice`trib del-node ${nameOfRef(ends.step.target)} ${name}`}`,
     },
   );
 }

@@ -10,7 +10,7 @@ import { untilAppendOnlyFile } from '../../context/append-only-file.ts';
 import { reportingWait, type StepContext, stillWaiting } from '../../context/context.ts';
 import { DataWait, type Limit, stallLimit } from '../../context/data-wait/wait.ts';
 import { askOtherOwners } from '../../context/file-owners.ts';
-import { inMessage } from '../../core/advice.ts';
+import { say } from '../../core/advice.ts';
 import { delay } from '../../core/clock.ts';
 import { Interrupted, TribError } from '../../core/errors.ts';
 import { Semaphore } from '../../core/semaphore.ts';
@@ -66,7 +66,7 @@ class WritesStopped extends TribError {
       `The keys have moved, but ${formatAddress(address)} refuses all writes now (MISCONF), because the BGSAVE that trib ran there has failed.`,
       {
         node: formatAddress(address),
-        hint: `See its log and the free space of its disk. The next BGSAVE that succeeds ends this. To accept writes without a snapshot: ${inMessage(redisCli({ address }, 'config', 'set', 'stop-writes-on-bgsave-error', 'no'))}`,
+        hint: say`See its log and the free space of its disk. The next BGSAVE that succeeds ends this. To accept writes without a snapshot: ${redisCli({ address }, 'config', 'set', 'stop-writes-on-bgsave-error', 'no')}`,
       },
     );
   }

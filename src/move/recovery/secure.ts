@@ -5,10 +5,10 @@ import { peerOfLine } from '../../client/peer.ts';
 import { redisCli } from '../../cluster/remedies/remedy.ts';
 import { type Outcome, uninterruptible } from '../../context/context.ts';
 import { warning } from '../../context/events.ts';
-import { advice, inMessage } from '../../core/advice.ts';
+import { advice, say, sentences } from '../../core/advice.ts';
 import { within } from '../../core/clock.ts';
 import { filterAsync } from '../../core/collections.ts';
-import { TribError } from '../../core/errors.ts';
+import { TribError, wholeHint } from '../../core/errors.ts';
 import { unavoidable } from '../../core/unavoidable.ts';
 import { operationTraits } from '../../plan/operation-traits.ts';
 import { type NodeRef, nameOfRef, skipsSave } from '../../plan/plan.ts';
@@ -199,7 +199,7 @@ async function allReported(tasks: readonly Promise<void>[], { emit }: MoveContex
   const [first, ...others] = errors;
   for (const error of others)
     if (error instanceof TribError && !(error instanceof ConnectionLost))
-      emit(warning([error.message, error.hint ?? []].flat().join(' ')));
+      emit(warning(sentences(error.text, wholeHint(error))));
   if (errors.size > 0) throw first;
 }
 
@@ -210,7 +210,7 @@ function notCounted({ source, target }: MoveAttempt): TribError {
     {
       reason: 'keys-in-doubt',
       node: nameOfRef(target),
-      hint: `Start it again if it is down. Then this counts them: ${advice`trib resume ${nameOfRef(source)} --yes`}`,
+      hint: say`Start it again if it is down. Then this counts them: ${advice`trib resume ${nameOfRef(source)} --yes`}`,
     },
   );
 }
@@ -243,7 +243,7 @@ async function settle(
       {
         reason: 'keys-in-doubt',
         node: nameOfRef(node),
-        hint: `It deletes its keys when it rejoins. Save them now: ${inMessage(redisCli(node, '--rdb', 'FILE'))}\nWhen it has become a replica or is down, this counts them: ${advice`trib resume ${nameOfRef(attempts[0]?.source ?? node)} --yes`}`,
+        hint: say`It deletes its keys when it rejoins. Save them now: ${redisCli(node, '--rdb', 'FILE')}\nWhen it has become a replica or is down, this counts them: ${advice`trib resume ${nameOfRef(attempts[0]?.source ?? node)} --yes`}`,
       },
     );
   if (!attempts.every((attempt) => isIntact(attempt.target, info)))
@@ -284,7 +284,7 @@ async function save(
   } catch (error) {
     if (!(error instanceof NotSaved) || (erasesFiles && !error.isRefused)) throw error;
     if (erasesFiles) await refuseToEraseFiles(node, error, context);
-    emit(warning(unavoidable('unsaved-target', `${error.message} ${error.hint}`)));
+    emit(warning(unavoidable('unsaved-target', say`${error.text} ${wholeHint(error)}`)));
     return 'unsaved';
   }
 }
@@ -310,10 +310,10 @@ async function refuseToEraseFiles(
   const resume = advice`trib resume ${nameOfRef(target)} --no-save`;
   throw new TribError(
     'failed',
-    `${cause.message} ${nameOfRef(holder)} was not removed, because only its files may have these keys on disk.`,
+    say`${cause.text} ${nameOfRef(holder)} was not removed, because only its files may have these keys on disk.`,
     {
       node: cause.node,
-      hint: `Have the targets save, or wait for their next snapshot. Then this removes the node, and empties its files: ${resume}`,
+      hint: say`Have the targets save, or wait for their next snapshot. Then this removes the node, and empties its files: ${resume}`,
     },
   );
 }

@@ -4,6 +4,7 @@
  * Moving the slots again would discard those on the target.
  */
 
+import { joinText } from '../../core/advice.ts';
 import { nameOfRef } from '../../plan/steps/step-kind.ts';
 import { nameSlots, SlotSet } from '../../protocol/slots/slot-set.ts';
 import type { MoveContext } from '../context.ts';
@@ -36,10 +37,10 @@ export async function refuseWhileFormerServes(
     'unsafe',
     `${former} is cut off from the cluster, and was replaced by ${promoted}. But it has taken ${nameSlots(SlotSet.fromRanges(served.slots))}, which the other nodes still list under ${source}. Each of the two may have writes there that the other lacks.`,
     {
-      hint: [
+      hint: joinText([
         `To keep those on ${former}, open its bus port soon. It then gets the slots, which undoes the writes on ${source} since the migration.`,
         `To keep those on ${source}, run SAVE on ${former}, copy its RDB file, and stop it.`,
-      ].join('\n'),
+      ]),
     },
   );
 }

@@ -4,6 +4,7 @@ import { ifFailed } from '../../client/command.ts';
 import type { ClientPool } from '../../client/pool.ts';
 import { nodeById, type Topology } from '../../cluster/model/topology.ts';
 import { isPromotedOver, slotsTowards } from '../../cluster/outages/broken-moves.ts';
+import { joinText, type Text } from '../../core/advice.ts';
 import { filterAsync, groupBy, sumOf } from '../../core/collections.ts';
 import { masterNow, ownsSlots } from '../../plan/shards.ts';
 import { type NodeRef, refTo } from '../../plan/steps/step-kind.ts';
@@ -122,13 +123,13 @@ export async function failedAttempts(
 export async function observeTarget(
   scene: Scene,
   fates: KeyFates,
-  files: (master: NodeRef) => string[],
+  files: (master: NodeRef) => Text[],
   context: MoveContext,
 ): Promise<OfTarget> {
   const { attempt, masters, shown } = scene;
   const master = masters.step[masters.isGone === true ? 'source' : 'target'];
   const oldCopies = await countOldCopies(fates, scene);
-  const setAside = (oldCopies === 0 && files(master).join('\n')) || undefined;
+  const setAside = (oldCopies === 0 && joinText(files(master))) || undefined;
   const failure = { attempt, change: shown.change, master, fates, oldCopies, setAside };
   const mayReturn = lacksCopies(failure) && (await mayReturnWithKeys(scene, context));
   const holder =

@@ -1,5 +1,6 @@
 /** Defines a verdict: what one failure has cost, as data. words.ts makes sentences of it. */
 
+import type { Text } from '../../core/advice.ts';
 import type { FailureReport } from '../../plan/reports.ts';
 import type { NodeRef } from '../../plan/steps/step-kind.ts';
 import type { SlotRange } from '../../protocol/slots/slot-set.ts';
@@ -18,7 +19,7 @@ export interface TargetFailure {
   /** The keys that a restarted source has of the affected slots, although it does not own them. */
   readonly oldCopies: number;
   /** Says where the copies of the journal are, if all keys in question have one. Older files would only bring deleted keys back. */
-  readonly setAside?: string | undefined;
+  readonly setAside?: Text | undefined;
 }
 
 type Cause =

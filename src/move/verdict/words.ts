@@ -1,7 +1,7 @@
 /** Words a verdict: how many keys, in which slots, after which event, and where a copy may still be. Pure. */
 
 import { redisCli } from '../../cluster/remedies/remedy.ts';
-import { advice, inMessage } from '../../core/advice.ts';
+import { advice, joinText, say, type Text } from '../../core/advice.ts';
 import { counted } from '../../core/counted.ts';
 import type { NodeRef } from '../../plan/steps/step-kind.ts';
 import { nameOfRef } from '../../plan/steps/step-kind.ts';
@@ -11,12 +11,12 @@ import type { Damage, HandOver, MasterInventory, MoveAttempt, ServerStats } from
 import type { KeyFates } from './key-fates.ts';
 import type { FailureVerdict, TargetFailure } from './verdict.ts';
 
-type Words = readonly [message: string, hint: string];
+type Words = readonly [message: Text, hint: Text];
 
 export function inWords(verdict: FailureVerdict): Damage {
   const { is, cause, slots, keys, checked, names = [] } = verdict;
   const [message, hint] = wordsOf(verdict, nameSlots(SlotSet.fromRanges(slots)));
-  return { is, cause, slots, keys, checked, names, message, hint };
+  return { is, cause, slots, keys, checked, names, message: say`${message}`, hint: say`${hint}` };
 }
 
 function wordsOf(verdict: FailureVerdict, slots: string): Words {
@@ -34,18 +34,18 @@ function ofTarget(verdict: Extract<FailureVerdict, { failure: unknown }>, slots:
   if (verdict.cause === 'keys-on-former-replica')
     return [
       `${lack}, or among the keys that its former replica ${nameOfRef(verdict.holder)} has in these slots.`,
-      `This gives those keys to their owner: ${advice`trib fix ${master} --search-multiple-owners`}`,
+      say`This gives those keys to their owner: ${advice`trib fix ${master} --search-multiple-owners`}`,
     ];
   if (verdict.cause === 'keys-on-former-target')
     return [
       `${lack}: only the former target ${former} can still have them.`,
-      `Once ${former} has rejoined or is gone for good, this moves the keys that it still has, and names the others: ${advice`trib resume ${master}`}`,
+      say`Once ${former} has rejoined or is gone for good, this moves the keys that it still has, and names the others: ${advice`trib resume ${master}`}`,
     ];
   const isLost = fates.of('lost') !== undefined && change.is !== 'restarted empty';
   return [
     ofKeys(verdict, slots, `the target ${former} ${describeChange(failure)}`, fates),
     fates.copies.keys > 0
-      ? `This machine has copies of ${counted(fates.copies.keys, 'key')}. To put them back: ${advice`trib resume ${master}`}`
+      ? say`This machine has copies of ${counted(fates.copies.keys, 'key')}. To put them back: ${advice`trib resume ${master}`}`
       : (failure.setAside ?? whereToLook(failure, fates.slots.ranges(), isLost)),
   ];
 }
@@ -79,11 +79,11 @@ function ofOwners(verdict: Extract<FailureVerdict, { attempt: unknown }>, slots:
   return hasCopies
     ? [
         `${what}.`,
-        `This machine has copies. Run ${advice`trib fix ${target}`}, and then ${advice`trib resume ${target}`}.`,
+        say`This machine has copies. Run ${advice`trib fix ${target}`}, and then ${advice`trib resume ${target}`}.`,
       ]
     : [
         `About ${counted(keys, 'moved key')} may be lost: ${what}.`,
-        `Copy ${fileOf(attempt.source)} now, and those of its replicas. Then ${advice`trib fix ${target}`} gives the slots an owner, and names the missing keys.`,
+        say`Copy ${fileOf(attempt.source)} now, and those of its replicas. Then ${advice`trib fix ${target}`} gives the slots an owner, and names the missing keys.`,
       ];
 }
 
@@ -95,7 +95,7 @@ function ofMaster(verdict: Extract<FailureVerdict, { master: MasterInventory }>,
       `trib cannot tell whether keys will be lost in ${slots}: ${name} no longer answers, and may not have saved its keys.`,
       replica === undefined
         ? 'Count its keys when it is back.'
-        : `Do not start it again before a replica has replaced it. See ${advice`trib check ${nameOfRef(replica)}`}.`,
+        : say`Do not start it again before a replica has replaced it. See ${advice`trib check ${nameOfRef(replica)}`}.`,
     ];
   const what = isReplaced
     ? 'has been replaced'
@@ -103,7 +103,7 @@ function ofMaster(verdict: Extract<FailureVerdict, { master: MasterInventory }>,
   const files = `The RDB file of ${sources.map(nameOfRef).join(' and ')}, or that of a replica, may have the moved keys until its next save. `;
   return [
     ofKeys(verdict, slots, `${name}, which had ${counted(master.keys, 'key')} before, ${what}`),
-    `${sources.length > 0 ? files : ''}A copy may still be in your backups, or on a replica of ${name} until it synchronizes again. ${restoreAdvice(master, verdict.slots, false)}`,
+    say`${sources.length > 0 ? files : ''}A copy may still be in your backups, or on a replica of ${name} until it synchronizes again. ${restoreAdvice(master, verdict.slots, false)}`,
   ];
 }
 
@@ -118,7 +118,7 @@ function ofElection(verdict: Extract<FailureVerdict, { replica: unknown }>, slot
     case 'open-election':
       return [
         `trib cannot tell whether writes will be lost: it has asked ${replica} to take over from ${master}, but has no answer. If ${replica} still does, the writes on ${master} since its restart are undone.`,
-        `If ${replica} is frozen, kill that server instead of letting it continue. Once it answers, ${advice`trib check ${master}`} shows which one is the master.`,
+        say`If ${replica} is frozen, kill that server instead of letting it continue. Once it answers, ${advice`trib check ${master}`} shows which one is the master.`,
       ];
     case 'undone-election':
       return [
@@ -155,7 +155,7 @@ function whereToLook(
   { attempt, master, oldCopies }: TargetFailure,
   slots: readonly SlotRange[],
   isLost: boolean,
-): string {
+): Text {
   const source = nameOfRef(attempt.source);
   const replicas = attempt.targetReplicas.filter(({ id }) => id !== master.id);
   const others = [
@@ -166,23 +166,23 @@ function whereToLook(
       : [`the files of ${nameOfRef(attempt.target)} until it rejoins`]),
     ...replicas.map((replica) => `the replica ${nameOfRef(replica)} until it synchronizes again`),
   ];
-  return [
+  return joinText([
     ...(oldCopies === 0
       ? []
       : [
-          `${source} has restarted too, and has old copies of ${counted(oldCopies, 'key')} of these slots in memory. Bring those back with ${advice`trib fix ${source} --search-multiple-owners`}, and then run ${advice`trib resume ${source}`}.`,
+          say`${source} has restarted too, and has old copies of ${counted(oldCopies, 'key')} of these slots in memory. Bring those back with ${advice`trib fix ${source} --search-multiple-owners`}, and then run ${advice`trib resume ${source}`}.`,
         ]),
     `Copy ${fileOf(attempt.source)} now: it may have the keys until the next save. So may ${others.join(', ')}, and your backups.`,
     restoreAdvice(master, slots, isLost),
-  ].join('\n');
+  ]);
 }
 
 /**
  * Advises `trib restore`, with a caveat unless `isLost`. A master that has restarted empty gets the caveat too: it may
  * have been flushed before it stopped.
  */
-function restoreAdvice(master: NodeRef, slots: readonly SlotRange[], isLost: boolean): string {
-  return `${isLost ? 'Restore' : 'Only if your application misses keys, restore'} these slots from such a FILE. This overwrites nothing, but can bring deleted keys back: ${advice`trib restore FILE ${nameOfRef(master)} --range ${formatRanges(slots, ',')}`}`;
+function restoreAdvice(master: NodeRef, slots: readonly SlotRange[], isLost: boolean): Text {
+  return say`${isLost ? 'Restore' : 'Only if your application misses keys, restore'} these slots from such a FILE. This overwrites nothing, but can bring deleted keys back: ${advice`trib restore FILE ${nameOfRef(master)} --range ${formatRanges(slots, ',')}`}`;
 }
 
 /** Words the warning that trib has not seen an atomic migration end. `isJournaled`: false for a move of empty slots. */
@@ -192,12 +192,12 @@ export function describeUnseenEnd({ target, slots }: HandOver, isJournaled: bool
 }
 
 /** Words the warning to copy the files that may have missing keys. It comes at once, because the move may take long. */
-export function copyFilesNow({ source, target }: MoveAttempt, isTargetCutOff: boolean): string {
-  const save = inMessage(redisCli(target, '--rdb', 'FILE'));
+export function copyFilesNow({ source, target }: MoveAttempt, isTargetCutOff: boolean): Text {
+  const save = redisCli(target, '--rdb', 'FILE');
   const what = isTargetCutOff
-    ? `${nameOfRef(target)} is cut off, and can delete its keys when it rejoins. Save them now: ${save}`
+    ? say`${nameOfRef(target)} is cut off, and can delete its keys when it rejoins. Save them now: ${save}`
     : `Copy ${fileOf(source)} now, and its append only file if it has one: the next save or rewrite overwrites them.`;
-  return `Moved keys may be missing; the details follow at the end. ${what}`;
+  return say`Moved keys may be missing; the details follow at the end. ${what}`;
 }
 
 /** Like `copyFilesNow`, for a target that has restarted between two runs. */

@@ -15,6 +15,7 @@ import { operateOrContinue } from '../../cli/runs/repeated.ts';
 import { writeHeadline } from '../../cli/session.ts';
 import { refuseMore, wrongWords } from '../../cli/usage/words.ts';
 import type { Topology } from '../../cluster/model/topology.ts';
+import { say } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
 import { type Endpoint, formatAddress, takeEndpoint } from '../../protocol/text/addresses.ts';
 import { output } from './lines.ts';
@@ -81,7 +82,7 @@ export class AddNode extends TribCommand {
 function refuseLoneNode({ nodes, seed }: Topology): void {
   if (nodes.length > 1 || nodes.some(({ slotCount }) => slotCount > 0)) return;
   throw new TribError('unsafe', `${formatAddress(seed)} is not part of a cluster.`, {
-    hint: `The new node comes first, then a node of the cluster.\nUsage: trib ${AddNode.usage}`,
+    hint: say`The new node comes first, then a node of the cluster.\nUsage: trib ${AddNode.usage}`,
   });
 }
 

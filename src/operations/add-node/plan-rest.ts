@@ -13,7 +13,7 @@ import {
   type Topology,
   viewsOf,
 } from '../../cluster/model/topology.ts';
-import { advice } from '../../core/advice.ts';
+import { advice, say } from '../../core/advice.ts';
 import { counted } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
 import { refuseMixture, refuseUsed } from '../../plan/empty-node.ts';
@@ -121,6 +121,6 @@ function otherRole(topology: Topology, node: ClusterNode, difference: string): T
   return new TribError('unsafe', `${name} is in the cluster as ${roleOf(topology, node)}, ${difference}.`, {
     reason: 'already-member',
     unchanged: true,
-    hint: `To accept its role, leave out --replica and --master-id. To change it, remove the node first: ${advice`trib del-node ${formatAddress(topology.seed)} ${name}`}`,
+    hint: say`To accept its role, leave out --replica and --master-id. To change it, remove the node first: ${advice`trib del-node ${formatAddress(topology.seed)} ${name}`}`,
   });
 }

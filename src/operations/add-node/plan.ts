@@ -17,11 +17,9 @@ import {
 } from '../../cluster/model/topology.ts';
 import { homeFor } from '../../cluster/placement/replica-homes.ts';
 import { argumentFor, seedsOf } from '../../cluster/remedies/remedy.ts';
-import { advice } from '../../core/advice.ts';
+import { advice, asState, type Hint, joinText, say, type Text } from '../../core/advice.ts';
 import { counted } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
-import type { Hint } from '../../core/hint.ts';
-import { asState } from '../../core/hint.ts';
 import { refuseMixture, refuseUsed } from '../../plan/empty-node.ts';
 import { refuseNewMembers } from '../../plan/obstacles.ts';
 import { type AddNodePlan, defaultMoveOptions, PLAN_VERSION, refTo, type Step } from '../../plan/plan.ts';
@@ -67,19 +65,19 @@ function refuseProblems(topology: Topology, node: ClusterNode): void {
   } catch (error) {
     const way = wayByNewNode(topology, node);
     if (!(error instanceof TribError) || way === undefined) throw error;
-    const hint = [...error.parts.filter(({ role }) => role === 'state'), way];
-    throw new TribError(error.code, error.message, { ...error.asCause, hint });
+    const hint = [...error.remedies.filter(({ isState }) => isState), way];
+    throw new TribError(error.code, error.text, { ...error.asCause, hint });
   }
 }
 
-function wayByNewNode(topology: Topology, node: ClusterNode): string | undefined {
+function wayByNewNode(topology: Topology, node: ClusterNode): Text | undefined {
   if (node.view === undefined || isAlone(node) || nodeById(topology, node.id) !== undefined) return undefined;
   const [seeds, name] = [seedsOf(topology), nameOfNode(node)];
   if (topology.nodes.length === 1 && slotHolders(topology).length === 0)
-    return `${seeds} is not part of a cluster. The new node comes first: ${advice`trib add-node ${seeds} ${name}`}`;
+    return say`${seeds} is not part of a cluster. The new node comes first: ${advice`trib add-node ${seeds} ${name}`}`;
   // A repair without its address would give its slots to other masters, and it would then delete its keys.
   if (node.slotCount > 0 && knowsMembers(topology, node.view))
-    return `${name} is a master that this cluster has forgotten. To bring it back with its keys: ${advice`trib fix ${seeds},${name}`}`;
+    return say`${name} is a master that this cluster has forgotten. To bring it back with its keys: ${advice`trib fix ${seeds},${name}`}`;
   return undefined;
 }
 
@@ -131,15 +129,15 @@ export function refuseNewcomer(topology: Topology, newcomer: Newcomer, master?: 
 function waysForMember(topology: Topology, member: ClusterNode, master: ClusterNode | undefined): Hint {
   const seeds = seedsOf(topology);
   if (member.role !== 'master' || member.slotCount > 0 || master?.id === member.id)
-    return `To list the nodes of the cluster, use ${advice`trib nodes`}.`;
+    return say`To list the nodes of the cluster, use ${advice`trib nodes`}.`;
   const state = asState('It is a master without slots.');
   if (master === undefined)
-    return [state, `To give it slots: ${advice`trib rebalance ${seeds} --use-empty-masters`}`];
+    return [state, say`To give it slots: ${advice`trib rebalance ${seeds} --use-empty-masters`}`];
   // Its own replicas get the new master first, because they would otherwise follow it.
   const lines = [...replicasOf(topology, member.id).filter(isUp), member].map(
     (node) => advice`trib replicate ${seeds} ${argumentFor(node)} ${argumentFor(master)}`,
   );
-  return [state, ['To make it a replica:', ...lines].join('\n  ')];
+  return [state, joinText(['To make it a replica:', ...lines], '\n  ')];
 }
 
 /** True if the node has no role and no keys, and has met only members and the nodes that join with it. */
@@ -198,7 +196,7 @@ export function masterFor(
     throw new TribError('usage', `[ERR] No such master ID ${masterId}`, {
       hint: master?.masterId
         ? `It is a replica. Its master is ${master.masterId} (${nameOfId(topology, master.masterId)}).`
-        : `To list the masters: ${advice`trib nodes ${seedsOf(topology)}`}`,
+        : say`To list the masters: ${advice`trib nodes ${seedsOf(topology)}`}`,
     });
   if (master.view !== undefined) return master;
   throw new TribError('unsafe', `${nameOfNode(master)} does not answer, so it cannot take a replica.`, {

@@ -1,14 +1,13 @@
 /** Output of `trib backup`; pipes get redis-cli's lines. Source: redis-cli.c clusterManagerCommandBackup. */
 
 import { join } from 'node:path';
-import { messageWithAccess } from '../../cli/access/advised-access.ts';
+import { textWithAccess } from '../../cli/access/advised-access.ts';
 import type { Session } from '../../cli/session.ts';
 import type { EventOf, Output } from '../../cli/views/output.ts';
 import { notice } from '../../cli/views/terminal/text.ts';
-import { advice } from '../../core/advice.ts';
+import { advice, say } from '../../core/advice.ts';
 import { byteCount } from '../../core/byte-count.ts';
 import { counted } from '../../core/counted.ts';
-import { pathOperand } from '../../core/shell-words.ts';
 import { NODES_FILE } from '../../plan/backup-manifest.ts';
 import { formatAddress, sameAddress } from '../../protocol/text/addresses.ts';
 
@@ -46,7 +45,7 @@ function terminalLines(event: EventOf<'backup-made'>, session: Session): string[
     ...notice('done', `${saved} to ${event.dir} (${byteCount(total('bytes'))})`, session),
     ...notice(
       'note',
-      `To restore them: ${messageWithAccess(advice`trib restore ${pathOperand(event.dir)} HOST:PORT`, session.sides)}`,
+      say`To restore them: ${textWithAccess(advice`trib restore ${event.dir} HOST:PORT`, session.sides)}`,
       session,
     ),
   ];

@@ -14,17 +14,15 @@ import { readSnapshot } from '../../client/snapshot.ts';
 import type { Finding } from '../../cluster/findings/finding.ts';
 import { findProblems } from '../../cluster/findings/health.ts';
 import { nameOfNode, slotHolders, slotOwners, type Topology } from '../../cluster/model/topology.ts';
-import { describeRemedies } from '../../cluster/remedies/remedy.ts';
 import { memoryOf } from '../../cluster/settings/memory.ts';
 import type { Context } from '../../context/context.ts';
 import { type Finished, finishedWithoutMoves, type TribEvent, warning } from '../../context/events.ts';
 import type { SeededOptions } from '../../context/options.ts';
-import { advice } from '../../core/advice.ts';
+import { advice, hintText, joinText, orWithFlag, say } from '../../core/advice.ts';
 import { allOrStop } from '../../core/all-ended.ts';
 import { anySignal } from '../../core/any-signal.ts';
 import { counted } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
-import { orWithFlag } from '../../core/hint.ts';
 import { surveySettled } from '../../engine/settle.ts';
 import { withContext } from '../../engine/with-context.ts';
 import {
@@ -116,8 +114,8 @@ export function backup(options: BackupOptions): AsyncGenerator<TribEvent, void> 
 
 function refuseNonCluster(error: unknown): never {
   if (!(error instanceof NotClustered || error instanceof IsSentinel)) throw error;
-  const hint = `trib saves only clusters. To save a single master: ${advice`redis-cli -h HOST -p PORT --rdb FILE`}`;
-  throw new TribError(error.code, error.message, { cause: error, hint });
+  const hint = say`trib saves only clusters. To save a single master: ${advice`redis-cli -h HOST -p PORT --rdb FILE`}`;
+  throw new TribError(error.code, error.text, { cause: error, hint });
 }
 
 /** Reasons why the files of all masters would not contain all data. */
@@ -136,22 +134,29 @@ function whyNotWhole(topology: Topology): string[] {
 }
 
 function notWhole(reasons: readonly string[]): TribError {
-  return new TribError('unsafe', `The cluster cannot be saved completely:\n  ${reasons.join('\n  ')}`, {
-    reason: 'cluster-unhealthy',
-    hint: orWithFlag(
-      `Wait until no slots move, or repair the cluster with ${advice`trib fix`}. To save only the available data, add --partial.`,
-      '--partial',
-    ),
-  });
+  return new TribError(
+    'unsafe',
+    say`The cluster cannot be saved completely:\n  ${joinText(reasons, '\n  ')}`,
+    {
+      reason: 'cluster-unhealthy',
+      hint: orWithFlag(
+        say`Wait until no slots move, or repair the cluster with ${advice`trib fix`}. To save only the available data, add --partial.`,
+        '--partial',
+      ),
+    },
+  );
 }
 
 /** A replica without a link sends no snapshot, so its copy cannot be saved instead. */
 function lostData(losses: readonly Finding[]): TribError {
-  const remedies = describeRemedies(losses.flatMap((loss) => loss.remedies ?? []));
+  const remedies = hintText(
+    losses.flatMap((loss) => loss.remedies ?? []),
+    ' ',
+  );
   return new TribError('unsafe', [...losses.map(({ message }) => message), savesPoorerCopy].join(' '), {
     reason: 'data-at-risk',
     hint: orWithFlag(
-      `Nothing was saved. ${remedies} To save only what the master has, add --partial.`,
+      say`Nothing was saved. ${remedies} To save only what the master has, add --partial.`,
       '--partial',
     ),
   });
@@ -228,7 +233,7 @@ function refuseMoved(before: Topology, after: Topology): void {
 async function* warnIfMoved(before: Topology, after: Promise<Topology>): AsyncGenerator<TribEvent, void> {
   const now = await after.catch(asFailure);
   if (now instanceof TribError)
-    yield warning(`It is unknown whether slots changed owners during the backup. ${now.message}`);
+    yield warning(say`It is unknown whether slots changed owners during the backup. ${now.text}`);
   else if (ownership(now) !== ownership(before)) yield warning(ownersChanged);
 }
 

@@ -74,7 +74,7 @@ export class Call extends TribCommand {
         .map(withoutPassFlag)
         .map((word, at) => (at === 0 && ignoresDatabase([word]) ? word : foreign(word)))
         .join(' ');
-      session.write(`${session.paint('bold', '>>> Calling')} ${shown}\n`);
+      session.print(`${session.paint('bold', '>>> Calling')} ${shown}`);
     }
     const misplaced = this.argv.includes('--')
       ? undefined

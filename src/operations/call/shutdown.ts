@@ -1,7 +1,9 @@
 /** Sends SHUTDOWN, to which a server that obeys does not reply. */
+
 import { asFailure, ConnectionBroke, type Reply } from '../../client/command.ts';
 import { isRefused } from '../../client/dial.ts';
 import type { NodeClient } from '../../client/node-client.ts';
+import { say } from '../../core/advice.ts';
 import type { Clock } from '../../core/clock.ts';
 import { TribError } from '../../core/errors.ts';
 import { poll } from '../../core/poll.ts';
@@ -30,14 +32,14 @@ export async function shutDown(
     if (error instanceof TribError && error.code === 'timeout')
       throw new TribError(
         'timeout',
-        `${error.message} It may still be saving its data, so do not kill it. See its log.`,
+        say`${error.text} It may still be saving its data, so do not kill it. See its log.`,
         error.asCause,
       );
     if (!(error instanceof ConnectionBroke)) throw error;
     if (await poll(hasStopped, { clock, timeoutMs: evidenceMs })) return Buffer.from('Stopped.');
     throw new TribError(
       'connect',
-      `${error.message} Nothing shows that the node has stopped.`,
+      say`${error.text} Nothing shows that the node has stopped.`,
       error.asCause,
     );
   }

@@ -1,11 +1,11 @@
 /** Makes the sidecar proxy of a service mesh the cause of the findings that it explains. Pure. */
+
 import type { Finding, FindingKind } from '../../cluster/findings/finding.ts';
 import { finding } from '../../cluster/findings/finding.ts';
 import type { Topology } from '../../cluster/model/topology.ts';
 import { answeringNodes } from '../../cluster/model/topology.ts';
-import type { Remedy } from '../../cluster/remedies/remedy.ts';
-import { describeRemedies, inspect, seedsOf } from '../../cluster/remedies/remedy.ts';
-import { commandLine } from '../../core/advice.ts';
+import { inspect, seedsOf } from '../../cluster/remedies/remedy.ts';
+import { advice, type Remedy } from '../../core/advice.ts';
 import type { Sidecar } from '../../survey/sidecar.ts';
 
 /**
@@ -36,14 +36,14 @@ export function behindSidecar(
   const list: Remedy = {
     action: 'list',
     text: 'Each node needs that setting, also those that trib has not reached. To get their commands, list all nodes',
-    command: commandLine`trib check ${seeds},HOST:PORT`,
+    command: advice`trib check ${seeds},HOST:PORT`,
   };
   const again = inspect(
     'Then check again with all nodes, because they may still need to be reconnected',
-    hasUnseen ? list.command : commandLine`trib check ${seeds}`,
+    hasUnseen ? list.command : advice`trib check ${seeds}`,
   );
   const steps = [...(hasUnseen ? [list] : []), ...remedies, again];
-  const cure = describeRemedies(steps);
+  const cure = steps;
   const isUrgent = ({ kind, causedBy = kind }: Finding): boolean => urgent.includes(causedBy);
   // The advice of a partition to save is kept, because those nodes may have the only copy of some keys.
   const saves = found

@@ -10,8 +10,8 @@ import {
 } from '../../cluster/checks/search-indexes.ts';
 import { type Finding, finding } from '../../cluster/findings/finding.ts';
 import { type ClusterNode, nodeById, type Topology } from '../../cluster/model/topology.ts';
-import { describeRemedies, type Remedy } from '../../cluster/remedies/remedy.ts';
 import { answeringMasters } from '../../cluster/slots/slot-facts.ts';
+import type { Remedy } from '../../core/advice.ts';
 import { searchModuleIn } from '../../protocol/modules/loaded.ts';
 import { askIndexGaps, askModuleHost } from '../../survey/search-indexes.ts';
 
@@ -42,5 +42,5 @@ export async function indexFindings(pool: ClientPool, topology: Topology): Promi
 }
 
 function withRemedies(found: Finding, remedies: readonly Remedy[]): Finding {
-  return { ...found, remedies, cure: describeRemedies(remedies) };
+  return { ...found, remedies, cure: remedies };
 }

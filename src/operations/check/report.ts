@@ -5,6 +5,7 @@ import { eventLine } from '../../cli/views/data.ts';
 import { writeWarning } from '../../cli/views/marks.ts';
 import { inOrder, nameOfNode, slotHolders, type Topology } from '../../cluster/model/topology.ts';
 import { describeMigration, migrationsIn } from '../../cluster/slots/migrations.ts';
+import { asLines } from '../../core/render.ts';
 import type { Group } from '../../sentinel/group.ts';
 import { IsSentinel } from '../../survey/ask-node.ts';
 import { surveyCluster } from './run.ts';
@@ -23,7 +24,7 @@ export interface Report extends Shown<Topology> {
 export async function showReport(report: Report, session: Session): Promise<void> {
   for await (const event of surveyCluster(session.connection)) {
     if (event.type === 'group-surveyed' && report.group === undefined) throw new IsSentinel(event.group.seed);
-    if (session.mode === 'events') session.write(`${eventLine(event)}\n`);
+    if (session.mode === 'events') session.print(eventLine(event));
     else if (event.type === 'note') writeWarning(event.message, session);
     else if (event.type === 'surveyed')
       await show(report, { ...event.topology, nodes: inOrder(event.topology) }, session);
@@ -48,7 +49,7 @@ export function warnOfSilentMasters(topology: Topology, session: Session): void 
 }
 
 export function lines(texts: readonly string[]): string {
-  return `${texts.join('\n')}\n`;
+  return asLines(texts);
 }
 
 /** Returns "" if no slots are migrating. */

@@ -4,9 +4,9 @@ import { ifFailed } from '../../client/command.ts';
 import type { ClientPool } from '../../client/pool.ts';
 import { type Finding, finding, listNodes } from '../../cluster/findings/finding.ts';
 import { type ClusterNode, nameOfNode, type Topology } from '../../cluster/model/topology.ts';
-import { describeRemedies, type Remedy, seedsOf } from '../../cluster/remedies/remedy.ts';
+import { seedsOf } from '../../cluster/remedies/remedy.ts';
 import { answeringMasters } from '../../cluster/slots/slot-facts.ts';
-import { commandLine } from '../../core/advice.ts';
+import { advice, type Remedy } from '../../core/advice.ts';
 import { groupBy, minBy } from '../../core/collections.ts';
 import { hasTrait } from '../../protocol/text/releases.ts';
 import { versionFrom } from '../../protocol/text/server-replies.ts';
@@ -45,19 +45,19 @@ function describe(masters: readonly ClusterNode[], topology: Topology): Finding 
     {
       action: 'run',
       text: `Remove ${name}, which gives it a new shard ID`,
-      command: commandLine`trib del-node ${seedsOf(topology)} ${name} --drain`,
+      command: advice`trib del-node ${seedsOf(topology)} ${name} --drain`,
     },
-    { action: 'run', text: 'Add it again', command: commandLine`trib add-node ${name} ${seed}` },
+    { action: 'run', text: 'Add it again', command: advice`trib add-node ${name} ${seed}` },
     {
       action: 'run',
       text: 'Give it slots',
-      command: commandLine`trib rebalance ${seed} --use-empty-masters`,
+      command: advice`trib rebalance ${seed} --use-empty-masters`,
     },
   ];
   const message = `The masters ${listNodes(masters)} have the same shard ID, so clients that use CLUSTER SHARDS do not find all slots.`;
   return {
     ...finding('shared-shard-id', 'warning', message, masters),
     remedies,
-    cure: describeRemedies(remedies),
+    cure: remedies,
   };
 }

@@ -14,8 +14,8 @@ import {
   type Topology,
   viewsOf,
 } from '../../cluster/model/topology.ts';
-import { describeRemedies, inspect, seedsOf } from '../../cluster/remedies/remedy.ts';
-import { commandLine } from '../../core/advice.ts';
+import { inspect, seedsOf } from '../../cluster/remedies/remedy.ts';
+import { advice } from '../../core/advice.ts';
 import { filterAsync } from '../../core/collections.ts';
 import { shortList } from '../../core/short-list.ts';
 import { type Address, formatAddress, sameAddress } from '../../protocol/text/addresses.ts';
@@ -58,12 +58,10 @@ export async function twinFindings(
   const remedies = [
     inspect(
       'Stop the copies, and keep their files, which may have recent writes. Then check the original nodes',
-      commandLine`trib check ${seedsOf(topology)}`,
+      advice`trib check ${seedsOf(topology)}`,
     ),
   ];
-  return [
-    { ...finding('duplicate-id', 'error', message, pairs), remedies, cure: describeRemedies(remedies) },
-  ];
+  return [{ ...finding('duplicate-id', 'error', message, pairs), remedies, cure: remedies }];
 }
 
 /** The operator may have named both servers. */

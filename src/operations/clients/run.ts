@@ -1,10 +1,12 @@
 /** Lists the connections of all nodes. Changes nothing. */
+
 import type { NodeClient } from '../../client/node-client.ts';
 import { connectionsOf } from '../../cluster/checks/client-limits.ts';
 import { type ClusterNode, nameOfNode } from '../../cluster/model/topology.ts';
 import { memoryOf } from '../../cluster/settings/memory.ts';
 import { finishedWithoutMoves, leftOut, type TribEvent, warning } from '../../context/events.ts';
 import type { SeededOptions } from '../../context/options.ts';
+import type { Text } from '../../core/advice.ts';
 import { sumOf } from '../../core/collections.ts';
 import { withContext } from '../../engine/with-context.ts';
 import type { NodeClients } from '../../plan/load-reports.ts';
@@ -48,7 +50,7 @@ async function readClients(
   client: NodeClient,
   member: ClusterNode,
   nodes: number,
-): Promise<{ ofNode: NodeClients; shares: Share[]; warnings: string[] }> {
+): Promise<{ ofNode: NodeClients; shares: Share[]; warnings: Text[] }> {
   const list = await client.callOrFail(['CLIENT', 'LIST'], patiently);
   const [[ownId], info] = await Promise.all([
     client.pipeline([['CLIENT', 'ID']], patiently),

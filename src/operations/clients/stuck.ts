@@ -4,7 +4,7 @@ import type { ClusterNode } from '../../cluster/model/topology.ts';
 import { nameOfNode } from '../../cluster/model/topology.ts';
 import { redisCli } from '../../cluster/remedies/remedy.ts';
 import { isNearLimit, memoryOf } from '../../cluster/settings/memory.ts';
-import { inMessage } from '../../core/advice.ts';
+import { joinText, say, type Text } from '../../core/advice.ts';
 import { counted } from '../../core/counted.ts';
 import { escapeKey } from '../../core/escape.ts';
 import type { ListedClient } from '../../protocol/text/client-list.ts';
@@ -18,7 +18,7 @@ export function stuckReaders(
   clients: readonly ListedClient[],
   node: Pick<ClusterNode, 'address'>,
   info: InfoFields,
-): string[] {
+): Text[] {
   if (!serverHasBug(info, 'undercounts-replies')) return [];
   // An active client may be in the middle of a large reply, so it is a suspect only on a full node.
   const isFull = isNearLimit(memoryOf(info));
@@ -31,8 +31,8 @@ export function stuckReaders(
   if (stuck.length === 0) return [];
   const steps = stuck.slice(0, maxNamed).map(({ id, address, name, idleSeconds }) => {
     const who = escapeKey(name === '' ? address : `${name} at ${address}`);
-    return `To close ${who}, idle for ${idleSeconds} s: ${inMessage(redisCli(node, 'client', 'kill', 'id', id))}`;
+    return say`To close ${who}, idle for ${idleSeconds} s: ${redisCli(node, 'client', 'kill', 'id', id)}`;
   });
   const message = `${nameOfNode(node)} has ${counted(stuck.length, 'client')} with unread replies. On ${brandedVersion(info)}, these can take far more memory than BUFFERS shows.`;
-  return [[message, ...steps].join('\n')];
+  return [joinText([message, ...steps])];
 }

@@ -1,6 +1,8 @@
 /** How `trib config` and `trib acl` treat nodes that are down or refuse the login. */
+
 import { type ClusterNode, namesOf } from '../../cluster/model/topology.ts';
 import { type TribEvent, warning } from '../../context/events.ts';
+import { say, type Text } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
 
 export interface OutageOptions {
@@ -18,9 +20,13 @@ export function refuseDenied(nodes: readonly ClusterNode[]): void {
 }
 
 /** `command` completes the change. */
-export function leftOut(nodes: readonly ClusterNode[], command: string): TribEvent[] {
+export function leftOut(nodes: readonly ClusterNode[], command: Text): TribEvent[] {
   const silent = nodes.filter(({ view }) => view === undefined);
   return silent.length === 0
     ? []
-    : [warning(`The change leaves out ${namesOf(silent)}. To complete it when all nodes answer: ${command}`)];
+    : [
+        warning(
+          say`The change leaves out ${namesOf(silent)}. To complete it when all nodes answer: ${command}`,
+        ),
+      ];
 }

@@ -4,7 +4,7 @@ import { namesOf, nodeById, type Topology } from '../../cluster/model/topology.t
 import { seedsOf } from '../../cluster/remedies/remedy.ts';
 import { type Setup, settingOf } from '../../cluster/settings/setup.ts';
 import { namesIn } from '../../cluster/settings/setup-diff.ts';
-import { advice } from '../../core/advice.ts';
+import { advice, say } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
 import { suggestionFor } from '../../core/suggest.ts';
 import { type PlainPlan, plainPlan } from '../../plan/plan.ts';
@@ -76,7 +76,7 @@ function refuseName(name: string, setups: readonly Setup[], topology: Topology):
     throw new TribError('usage', `${name} belongs to one node: set it there with CONFIG SET.`, {
       // The nodes of a host cannot share a port or a data file, but they can share the files for TLS.
       hint: /^tls-.*file$/.test(name)
-        ? `If all nodes use the same path, this sets it and reloads their certificates: ${advice`trib call ${seedsOf(topology)} config set ${name} FILE`}`
+        ? say`If all nodes use the same path, this sets it and reloads their certificates: ${advice`trib call ${seedsOf(topology)} config set ${name} FILE`}`
         : undefined,
     });
   if (lacking.length > 0) throw new TribError('usage', `There is no setting ${name} on ${namesOf(lacking)}.`);

@@ -5,7 +5,7 @@ import { seedsOf } from '../../cluster/remedies/remedy.ts';
 import { diffSettings } from '../../cluster/settings/setup-diff.ts';
 import { finishedWithoutMoves, type TribEvent, unchanged } from '../../context/events.ts';
 import type { SeededOptions } from '../../context/options.ts';
-import { advice } from '../../core/advice.ts';
+import { advice, say } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
 import { outsiderWarnings, refuseSecondCluster } from '../../engine/listed-outsiders.ts';
 import { runPlan } from '../../engine/run-plan.ts';
@@ -65,7 +65,7 @@ export function configSet(options: ConfigSetOptions): AsyncGenerator<TribEvent, 
     ];
     const login = name === 'requirepass' ? 'log in with the old password, and run ' : '';
     if (finished?.ok !== false)
-      yield* leftOut(nodes, `${login}${advice`trib config set ${seedsOf(topology)} ${words}`}`);
+      yield* leftOut(nodes, say`${login}${advice`trib config set ${seedsOf(topology)} ${words}`}`);
     if (finished !== undefined) yield finished;
     else yield* unchanged('config-set', `${name} has that value already.`, context.elapsedMs());
   });

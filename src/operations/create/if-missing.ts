@@ -13,11 +13,11 @@ import { notReady } from '../../context/context.ts';
 import { DataWait, joinLimit } from '../../context/data-wait/wait.ts';
 import { finishedWithoutMoves, note, type TribEvent, unchanged, warning } from '../../context/events.ts';
 import { inTurn } from '../../context/jobs/take-turns.ts';
+import { withFlag } from '../../core/advice.ts';
 import { delay } from '../../core/clock.ts';
 import { counted } from '../../core/counted.ts';
 import { formatDuration } from '../../core/duration.ts';
 import { Interrupted, TribError } from '../../core/errors.ts';
-import { withFlag } from '../../core/hint.ts';
 import { withoutFullStop } from '../../core/sentence.ts';
 import { lackingReplicas } from '../../engine/requests/created.ts';
 import type { Address } from '../../protocol/text/addresses.ts';
@@ -188,6 +188,6 @@ function inUse({ reasons, cluster }: Obstacles, waitedMs: number, hasRepaired: b
   const advice = cluster === undefined ? [] : explainInParts(cluster, findProblems(cluster));
   const next =
     advice.length === 0 ? withFlag('To wait longer, raise --join-timeout.', '--join-timeout') : advice;
-  const { code, message } = notReady(heading, [...new Set(reasons)]);
-  return new TribError(code, message, { unchanged: !hasRepaired, hint: next });
+  const { code, text } = notReady(heading, [...new Set(reasons)]);
+  return new TribError(code, text, { unchanged: !hasRepaired, hint: next });
 }

@@ -1,9 +1,9 @@
 /** Names what to do with a new cluster, below the ending of `trib create` on a terminal. */
 
-import { commandWithAccess } from '../../cli/access/advised-access.ts';
+import { lineWithAccess } from '../../cli/access/advised-access.ts';
 import type { Session } from '../../cli/session.ts';
 import type { TribEvent } from '../../context/events.ts';
-import { commandLine } from '../../core/advice.ts';
+import { type AdvisedCommand, advice } from '../../core/advice.ts';
 import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
 
 /** Returns an operation that prints the next steps after `operation` has created a cluster. */
@@ -24,10 +24,10 @@ export function withNextSteps<Options>(
 }
 
 function nextSteps(seed: Address, { sides, paint }: Session): string[] {
-  const line = (name: string, command: string): string =>
-    `  ${name.padEnd(9)}${paint('cyan', commandWithAccess(command, sides))}`;
-  const check = line('check', commandLine`trib check ${formatAddress(seed)}`);
+  const line = (name: string, command: AdvisedCommand): string =>
+    `  ${name.padEnd(9)}${paint('cyan', lineWithAccess(command, sides))}`;
+  const check = line('check', advice`trib check ${formatAddress(seed)}`);
   // The password of a command would reach redis-cli through a pipe, which leaves it no keyboard.
   if (sides.cluster.settings['pass-command'] !== undefined) return [check];
-  return [line('connect', commandLine`redis-cli -h ${seed.host} -p ${String(seed.port)} -c`), check];
+  return [line('connect', advice`redis-cli -h ${seed.host} -p ${String(seed.port)} -c`), check];
 }

@@ -17,7 +17,7 @@ import {
   type Topology,
   viewsOf,
 } from '../../cluster/model/topology.ts';
-import { advice } from '../../core/advice.ts';
+import { advice, say, type Text } from '../../core/advice.ts';
 import { counted } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
 import type { Reason } from '../../core/reasons.ts';
@@ -36,7 +36,7 @@ export function haveNoCluster(given: readonly ClusterNode[], cluster: Topology):
 export function refuseBroken(given: readonly ClusterNode[], cluster: Topology, hasRepaired: boolean): void {
   const seed = formatAddress(cluster.seed);
   const findings = findProblems(cluster);
-  const refusal = (reason: Reason, message: string, ...advice: string[]): TribError =>
+  const refusal = (reason: Reason, message: string, ...advice: Text[]): TribError =>
     new TribError('unsafe', message, {
       reason,
       unchanged: !hasRepaired,
@@ -55,11 +55,11 @@ export function refuseBroken(given: readonly ClusterNode[], cluster: Topology, h
     throw refusal('cluster-unhealthy', `The cluster of ${seed} exists, but a master has lost its data.`);
 }
 
-function adviceFor(node: ClusterNode, seed: string): string {
+function adviceFor(node: ClusterNode, seed: string): Text {
   const name = nameOfNode(node);
   if (isAlone(node) && node.slotCount === 0 && node.view?.keyCount === 0)
-    return `${name} is empty. Leave it out, or add it once all slots are served: ${advice`trib add-node ${name} ${seed} --replica --if-not-exists`}`;
-  return `${name} has keys or belongs to another cluster, and trib does not merge clusters. See: ${advice`trib check ${name}`}`;
+    return say`${name} is empty. Leave it out, or add it once all slots are served: ${advice`trib add-node ${name} ${seed} --replica --if-not-exists`}`;
+  return say`${name} has keys or belongs to another cluster, and trib does not merge clusters. See: ${advice`trib check ${name}`}`;
 }
 
 /** Why the cluster cannot be used yet, a sentence each without a full stop. Slots may be moving. */
@@ -100,13 +100,13 @@ function whyApart(node: ClusterNode, given: readonly ClusterNode[]): string | un
  * Warnings about a cluster that is ready. It may have been changed since its creation, so its shape is no error. Throws
  * a TribError ("unsafe") only if replicas are wanted and it has none at all.
  */
-export function remarksOn(cluster: Topology, { replicas }: CreateRequest): string[] {
+export function remarksOn(cluster: Topology, { replicas }: CreateRequest): Text[] {
   const seed = formatAddress(cluster.seed);
   if (replicas > 0 && cluster.nodes.every(({ role }) => role === 'master'))
     throw new TribError('unsafe', `The cluster of ${seed} exists, but it has no replicas.`, {
       reason: 'too-few-nodes',
       unchanged: true,
-      hint: `Ask for 0 replicas, or add some: ${advice`trib add-node NEW_HOST:PORT ${seed} --replica --if-not-exists`}`,
+      hint: say`Ask for 0 replicas, or add some: ${advice`trib add-node NEW_HOST:PORT ${seed} --replica --if-not-exists`}`,
     });
   const short = slotHolders(cluster).filter(({ id }) => replicasOf(cluster, id).length < replicas);
   const silent = cluster.nodes.filter(({ view }) => view === undefined);
@@ -116,6 +116,6 @@ export function remarksOn(cluster: Topology, { replicas }: CreateRequest): strin
       : [`Masters with fewer than ${counted(replicas, 'replica')}: ${namesOf(short)}.`]),
     ...(silent.length === 0
       ? []
-      : [`Members that do not answer: ${namesOf(silent)}. See: ${advice`trib check ${seed}`}`]),
+      : [say`Members that do not answer: ${namesOf(silent)}. See: ${advice`trib check ${seed}`}`]),
   ];
 }

@@ -25,8 +25,8 @@ import { planRecovery } from '../../cluster/outages/recovery.ts';
 import { findSides, rivalry } from '../../cluster/outages/sides.ts';
 import { homeFor } from '../../cluster/placement/replica-homes.ts';
 import { choicesBeside } from '../../cluster/remedies/by-fix.ts';
-import { partsOfRemedies, seedsOf } from '../../cluster/remedies/remedy.ts';
-import { advice } from '../../core/advice.ts';
+import { seedsOf } from '../../cluster/remedies/remedy.ts';
+import { advice, say } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
 import { type Plan, plainPlan, refTo } from '../../plan/plan.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
@@ -69,7 +69,7 @@ function refuseOverwriting(cluster: Topology): void {
         {
           reason: 'data-at-risk',
           node: nameOfNode(master),
-          hint: `If that node will not return with its files, start no pod, and run this twice, to reconnect the nodes and then to promote this copy: ${advice`trib fix ${seeds} --fix-with-unreachable-masters --allow-data-loss`}`,
+          hint: say`If that node will not return with its files, start no pod, and run this twice, to reconnect the nodes and then to promote this copy: ${advice`trib fix ${seeds} --fix-with-unreachable-masters --allow-data-loss`}`,
         },
       );
   }
@@ -79,7 +79,7 @@ function refuseOverwriting(cluster: Topology): void {
   if (ahead.length > 0)
     throw new TribError('unsafe', ahead.map(({ message }) => message).join(' '), {
       reason: 'data-at-risk',
-      hint: partsOfRemedies(choicesBeside(cluster, planRecovery(cluster), ahead)),
+      hint: choicesBeside(cluster, planRecovery(cluster), ahead),
     });
 }
 

@@ -8,11 +8,17 @@ import type { ClusterNode, Topology } from '../../cluster/model/topology.ts';
 import { mastersOf, nameOfNode, namesOf, slotOwners, viewsOf } from '../../cluster/model/topology.ts';
 import { keysOf } from '../../cluster/outages/copies.ts';
 import { redisCli, seedsOf } from '../../cluster/remedies/remedy.ts';
-import { advice, inMessage } from '../../core/advice.ts';
+import {
+  type AdvisedCommand,
+  advice,
+  asAlternative,
+  joinText,
+  type Remedy,
+  say,
+  type Text,
+} from '../../core/advice.ts';
 import { counted } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
-import { asAlternative, type HintPart } from '../../core/hint.ts';
-import { pathOperand } from '../../core/shell-words.ts';
 import { describeUse } from '../../plan/empty-node.ts';
 import { keysByNode } from '../../plan/steps/wipe.ts';
 import { SLOT_COUNT } from '../../protocol/slots/key-slot.ts';
@@ -38,7 +44,7 @@ export function nodesAt(addresses: readonly Address[], { nodes }: Topology): Clu
   );
 }
 
-type Explanation = readonly [cause: string, ...steps: (string | HintPart)[]];
+type Explanation = readonly [cause: string, ...steps: (Text | Remedy)[]];
 
 /** `topology`: the views of the given nodes. Throws a TribError ("unsafe") unless all are empty. */
 export function refuseAnyUsed(topology: Topology, wanted: Wanted): void {
@@ -68,10 +74,10 @@ export function refuseOtherMembers(topology: Topology, wanted: Wanted, isReset =
   throw notEmpty(member, [
     cause,
     ...(isGrown
-      ? [`To use that cluster as it is: ${createLine(wanted, '--if-not-exists')}`]
+      ? [say`To use that cluster as it is: ${createLine(wanted, '--if-not-exists')}`]
       : [
           'Use another node.',
-          asAlternative(`Or take this one out of that cluster, which costs it ${cost}: ${remove}`),
+          asAlternative(say`Or take this one out of that cluster, which costs it ${cost}: ${remove}`),
         ]),
     asAlternative('To replace that whole cluster instead, give all its nodes to trib create --reset.'),
   ]);
@@ -82,23 +88,23 @@ function leaveDeadCluster(
   first: ClusterNode,
   members: readonly ClusterNode[],
   wanted: Wanted,
-): (string | HintPart)[] {
+): (Text | Remedy)[] {
   if (members.some(keysOf))
     return [
-      `It does not reach them, so the named nodes may have the only copy of their keys. See: ${advice`trib check ${nameOfNode(first)}`}`,
+      say`It does not reach them, so the named nodes may have the only copy of their keys. See: ${advice`trib check ${nameOfNode(first)}`}`,
       {
         ...asAlternative(
-          `If the keys are not needed, run FLUSHALL on the masters and CLUSTER RESET on ${namesOf(members)}, and then: ${createLine(wanted, '--reset')}`,
+          say`If the keys are not needed, run FLUSHALL on the masters and CLUSTER RESET on ${namesOf(members)}, and then: ${createLine(wanted, '--reset')}`,
         ),
-        givesUpData: true,
+        discards: 'their keys',
       },
     ];
   return [
-    [
+    joinText([
       'It does not reach them. If they are gone for good, make the named nodes forget them:',
-      ...members.map((node) => `  ${inMessage(redisCli(node, 'cluster', 'reset'))}`),
-    ].join('\n'),
-    `Then create the cluster: ${createLine(wanted, '--reset')}`,
+      ...members.map((node) => say`  ${redisCli(node, 'cluster', 'reset')}`),
+    ]),
+    say`Then create the cluster: ${createLine(wanted, '--reset')}`,
   ];
 }
 
@@ -108,28 +114,28 @@ function explainUse(topology: Topology, wanted: Wanted): Explanation {
   if (restOf(topology, cast) !== undefined)
     return [
       'A cluster of these nodes is half made.',
-      `To finish it: ${createLine(wanted, '--if-not-exists')}`,
+      say`To finish it: ${createLine(wanted, '--if-not-exists')}`,
     ];
   const loaded = nodes.filter(keysOf);
   const startOver =
     loaded.length === 0
-      ? `No node has keys. To start over: ${createLine(wanted, '--reset')}`
-      : `If the keys are not needed, delete them and start over: ${createLine(wanted, '--reset', '--allow-data-loss')}`;
+      ? say`No node has keys. To start over: ${createLine(wanted, '--reset')}`
+      : say`If the keys are not needed, delete them and start over: ${createLine(wanted, '--reset', '--allow-data-loss')}`;
   const orStartOver = asAlternative(startOver);
   if (isFormed(topology)) {
     const masters = mastersOf(topology).length;
     const cause = `These nodes already form a cluster, with ${counted(masters, 'master')} and ${counted(nodes.length - masters, 'replica')}.`;
     const repairs = repairsOf(topology, wanted.addresses);
-    const use = `${repairs.length > 0 ? 'Then, to' : 'To'} use it as it is: ${createLine(wanted, '--if-not-exists')}`;
+    const use = say`${repairs.length > 0 ? 'Then, to' : 'To'} use it as it is: ${createLine(wanted, '--if-not-exists')}`;
     if (masters === cast.masters.length) return [cause, ...repairs, use, orStartOver];
-    const look = `To see it: ${advice`trib check ${seedsOf(topology)}`}`;
+    const look = say`To see it: ${advice`trib check ${seedsOf(topology)}`}`;
     return loaded.length === 0 ? [cause, startOver] : [cause, look, orStartOver];
   }
   // A node that loads keys without a nodes.conf claims their slots. A repair of it alone would give it all slots.
   if (loaded.length > 1 && nodes.every(isAlone))
     return [
       `${loaded.length} nodes have keys but know no other node, as after loading the files of an earlier cluster.`,
-      `To rebuild it with these keys: ${advice`trib fix ${loaded.map(nameOfNode)}`}`,
+      say`To rebuild it with these keys: ${advice`trib fix ${loaded.map(nameOfNode)}`}`,
       orStartOver,
     ];
   const [single] = loaded.filter(isAlone);
@@ -163,11 +169,11 @@ function growAround(
             ? [advice`trib scale ${seed} --add ${shards.join()} --replicas ${request.replicas}`]
             : []),
         ]
-      : [advice`trib apply ${pathOperand(file)}`];
+      : [advice`trib apply ${file}`];
   const lines = [...(single.slotCount < SLOT_COUNT ? [advice`trib fix ${seed}`] : []), ...growth];
   return [
     `${seed} has ${counted(keysOf(single), 'key')} and knows no other node, like a former single server.`,
-    ['To keep these keys, build the cluster around it:', ...lines].join('\n  '),
+    joinText(['To keep these keys, build the cluster around it:', ...lines], '\n  '),
   ];
 }
 
@@ -182,19 +188,18 @@ function keepCluster(member: ClusterNode, topology: Topology, { addresses, file 
   if (outside.length === 0 || outside.some(describeUse)) {
     // Only its own address shows a node that the members have forgotten.
     const forgotten = outside.filter(({ view }) => settledLineIn(view, member.id));
-    return [cause, `To see it: ${advice`trib check ${[member, ...forgotten].map(nameOfNode).join()}`}`];
+    return [cause, say`To see it: ${advice`trib check ${[member, ...forgotten].map(nameOfNode).join()}`}`];
   }
-  if (file !== undefined)
-    return [cause, `To make it match the file: ${advice`trib apply ${pathOperand(file)}`}`];
-  const additions = outside.map((node) => `\n  ${advice`trib add-node ${nameOfNode(node)} ${seed}`}`);
-  return [cause, `To keep it and add the rest, as masters or with --replica:${additions.join('')}`];
+  if (file !== undefined) return [cause, say`To make it match the file: ${advice`trib apply ${file}`}`];
+  const additions = outside.map((node) => say`\n  ${advice`trib add-node ${nameOfNode(node)} ${seed}`}`);
+  return [cause, say`To keep it and add the rest, as masters or with --replica:${joinText(additions, '')}`];
 }
 
 /**
  * Returns the advice of `trib check`. Its commands list all given nodes, because the nodes may know each
  * other only at old addresses.
  */
-function repairsOf(given: Topology, addresses: readonly Address[]): HintPart[] {
+function repairsOf(given: Topology, addresses: readonly Address[]): Remedy[] {
   const topology = { ...given, listed: addresses };
   return explainInParts(topology, findProblems(topology));
 }
@@ -203,7 +208,7 @@ function isFormed(topology: Topology): boolean {
   return knowEachOther(topology.nodes) && !slotOwners(topology).includes(undefined);
 }
 
-function createLine({ addresses, file, request }: Wanted, ...flags: string[]): string {
+function createLine({ addresses, file, request }: Wanted, ...flags: string[]): AdvisedCommand {
   const { replicas, allowFewMasters, waitServing, serveAtOnce } = request;
   const words = [
     ...(file === undefined ? addresses.map(formatAddress) : [file]),
@@ -216,7 +221,7 @@ function createLine({ addresses, file, request }: Wanted, ...flags: string[]): s
 }
 
 function notEmpty(node: ClusterNode, [cause, ...steps]: Explanation): TribError {
-  return new TribError('unsafe', `${describeUse(node)}\n${cause}`, {
+  return new TribError('unsafe', say`${describeUse(node) ?? ''}\n${cause}`, {
     reason: 'not-empty',
     node: nameOfNode(node),
     hint: steps,

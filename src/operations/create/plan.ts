@@ -10,9 +10,9 @@ import {
   placeNodes,
   type ReplicaPlace,
 } from '../../cluster/placement/new-cluster.ts';
+import { joinText, withFlag } from '../../core/advice.ts';
 import { counted } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
-import { withFlag } from '../../core/hint.ts';
 import type { Random } from '../../core/random.ts';
 import type { Weighted } from '../../plan/balance.ts';
 import { refuseMixture } from '../../plan/empty-node.ts';
@@ -169,12 +169,12 @@ export function refuseTooFew(nodeCount: number, { replicas, allowFewMasters = fa
   }
   throw new TribError(
     'usage',
-    [
+    joinText([
       '*** ERROR: Invalid configuration for cluster creation.',
       `*** Redis Cluster requires at least ${fewestMasters} master nodes.`,
       `*** This is not possible with ${nodeCount} nodes and ${replicas} replicas per node.`,
       `*** At least ${fewestMasters * (replicas + 1)} nodes are required.`,
-    ].join('\n'),
+    ]),
     {
       reason: 'too-few-nodes',
       hint: withFlag(

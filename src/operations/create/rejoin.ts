@@ -8,7 +8,7 @@ import { type ClusterNode, nameOfNode, type Topology } from '../../cluster/model
 import { keysOf } from '../../cluster/outages/copies.ts';
 import type { Context } from '../../context/context.ts';
 import type { Finished, TribEvent } from '../../context/events.ts';
-import { advice } from '../../core/advice.ts';
+import { advice, say } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
 import { runPlan } from '../../engine/run-plan.ts';
 import type { Plan } from '../../plan/plan.ts';
@@ -60,7 +60,7 @@ export async function whyNotOnlyCluster(
       {
         reason: 'not-empty',
         node: nameOfNode(node),
-        hint: `trib does not merge clusters. See: ${advice`trib check ${nameOfNode(node)}`}`,
+        hint: say`trib does not merge clusters. See: ${advice`trib check ${nameOfNode(node)}`}`,
       },
     );
   };

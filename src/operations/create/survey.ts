@@ -3,9 +3,8 @@
 import { isRefused } from '../../client/dial.ts';
 import type { Topology } from '../../cluster/model/topology.ts';
 import type { Context } from '../../context/context.ts';
+import { asAlternative, type Remedy, withFlag } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
-import type { HintPart } from '../../core/hint.ts';
-import { asAlternative, withFlag } from '../../core/hint.ts';
 import type { WaitForNodesOptions } from '../../engine/wait-for-nodes.ts';
 import type { Address } from '../../protocol/text/addresses.ts';
 import { surveyEach } from '../../survey/survey.ts';
@@ -17,15 +16,15 @@ export function surveyGiven(
 ): Promise<Topology> {
   return surveyEach(context.pool, addresses).catch((error: unknown) => {
     if (!(error instanceof TribError && isRefused(error))) throw error;
-    throw new TribError(error.code, error.message, { ...error.asCause, hint: hintToWait(error, context) });
+    throw new TribError(error.code, error.text, { ...error.asCause, hint: hintToWait(error, context) });
   });
 }
 
 /** Adds --wait-for-nodes to the hint of a refused connection, unless the run has waited already. */
-export function hintToWait(error: TribError, { waitForNodesMs }: WaitForNodesOptions): HintPart[] {
-  if (!isRefused(error) || waitForNodesMs !== undefined) return error.parts;
+export function hintToWait(error: TribError, { waitForNodesMs }: WaitForNodesOptions): readonly Remedy[] {
+  if (!isRefused(error) || waitForNodesMs !== undefined) return error.remedies;
   return [
-    ...error.parts,
+    ...error.remedies,
     asAlternative(
       withFlag(
         'To wait for nodes that are still starting, add --wait-for-nodes SECONDS.',

@@ -4,7 +4,7 @@ import { isGone } from '../../cluster/model/node-state.ts';
 import type { ClusterNode, Topology } from '../../cluster/model/topology.ts';
 import { hasAddress, inOrder, lineIn, viewsOf } from '../../cluster/model/topology.ts';
 import { argumentFor, seedsOf } from '../../cluster/remedies/remedy.ts';
-import { advice } from '../../core/advice.ts';
+import { advice, say } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
 import type { PlainPlan } from '../../plan/plan.ts';
 import { plainPlan } from '../../plan/plan.ts';
@@ -27,7 +27,7 @@ export function planDelFailed(topology: Topology): PlainPlan {
     throw new TribError('unsafe', reason, {
       reason: 'cluster-unhealthy',
       unchanged: true,
-      hint: `See what to do first: ${advice`trib check ${seedsOf(topology)}`}`,
+      hint: say`See what to do first: ${advice`trib check ${seedsOf(topology)}`}`,
     });
   const failed = failedNodes(topology);
   const nodes = topology.nodes.filter((node) => !failed.includes(node) && hasAddress(node)).map(refTo);

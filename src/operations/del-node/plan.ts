@@ -25,11 +25,9 @@ import {
 import { homeFor } from '../../cluster/placement/replica-homes.ts';
 import { failoverAdvice } from '../../cluster/remedies/failover-advice.ts';
 import { argumentFor, seedsOf } from '../../cluster/remedies/remedy.ts';
-import { advice } from '../../core/advice.ts';
+import { advice, asAlternative, asState, type Hint, say, withFlag } from '../../core/advice.ts';
 import { counted } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
-import type { Hint } from '../../core/hint.ts';
-import { asAlternative, asState, withFlag } from '../../core/hint.ts';
 import type { EarlierWork } from '../../plan/earlier/carry-over.ts';
 import { followersOfLastSlot } from '../../plan/earlier/half-done.ts';
 import { type MoveSlots, type PlainPlan, plainPlan, refTo, type Step } from '../../plan/plan.ts';
@@ -95,8 +93,8 @@ export function refuseToEmptyAnother(
       reason: 'unfinished-run',
       unchanged: true,
       hint: [
-        `To move them away and remove the node: ${advice`trib resume ${seeds}`}`,
-        asAlternative(`To keep them there: ${advice`trib fix ${seeds} --roll-back`}`),
+        say`To move them away and remove the node: ${advice`trib resume ${seeds}`}`,
+        asAlternative(say`To keep them there: ${advice`trib fix ${seeds} --roll-back`}`),
       ],
     },
   );
@@ -227,8 +225,8 @@ export function refuseLoss(
       {
         reason: 'unfinished-run',
         hint: [
-          `Finish the move first: ${advice`trib resume ${seedsOf(topology)}`}`,
-          asAlternative(`Or finish only its open slots: ${advice`trib fix ${seedsOf(topology)}`}`),
+          say`Finish the move first: ${advice`trib resume ${seedsOf(topology)}`}`,
+          asAlternative(say`Or finish only its open slots: ${advice`trib fix ${seedsOf(topology)}`}`),
         ],
       },
     );
@@ -239,7 +237,7 @@ export function refuseLoss(
   if (outdated !== undefined)
     throw new TribError('unsafe', `${nameOfNode(outdated)} still lists slots for ${name}.`, {
       reason: 'cluster-unsettled',
-      hint: `Wait until the nodes agree, then try again: ${advice`trib wait ${seedsOf(topology)} --for converged`}`,
+      hint: say`Wait until the nodes agree, then try again: ${advice`trib wait ${seedsOf(topology)} --for converged`}`,
     });
   const keys = leaving.role === 'master' ? (leaving.view?.keyCount ?? 0) : 0;
   if (keys > 0)
@@ -248,7 +246,7 @@ export function refuseLoss(
       `[ERR] Node ${name} is a master without slots that contains ${counted(keys, 'key')}.`,
       {
         reason: 'data-at-risk',
-        hint: `They may be the only copy. Move them to the owners of their slots: ${advice`trib fix ${seedsOf(topology)} --search-multiple-owners`}`,
+        hint: say`They may be the only copy. Move them to the owners of their slots: ${advice`trib fix ${seedsOf(topology)} --search-multiple-owners`}`,
       },
     );
 }
@@ -268,7 +266,10 @@ function waysToEmpty(topology: Topology, master: ClusterNode, withReplicas: bool
   return [
     asState(has),
     ...(failover.length > 0
-      ? [...failover, `Then remove it: ${advice`trib del-node ${seedsOf(topology)} ${argumentFor(master)}`}`]
+      ? [
+          ...failover,
+          say`Then remove it: ${advice`trib del-node ${seedsOf(topology)} ${argumentFor(master)}`}`,
+        ]
       : ['A replica can take them over once it is in sync.', ...adviceAbout(topology, ...replicas)]),
     asAlternative(withFlag(drain, '--drain')),
   ];

@@ -15,7 +15,7 @@ import type { Context } from '../../context/context.ts';
 import { type TribEvent, unchanged, warning } from '../../context/events.ts';
 import { inTurn } from '../../context/jobs/take-turns.ts';
 import type { SeededOptions } from '../../context/options.ts';
-import { advice, commandLine } from '../../core/advice.ts';
+import { advice, say } from '../../core/advice.ts';
 import { counted } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
 import { quotedInput } from '../../core/secrets.ts';
@@ -88,7 +88,7 @@ async function* remove(
 ): AsyncGenerator<TribEvent, void> {
   const { projected: surveyed, earlier } = start;
   const named = await nodeNamed(context.pool, surveyed, asked.nodeId, {
-    forGone: (id) => commandLine`trib del-node ${seedsOf(surveyed)} ${id}`,
+    forGone: (id) => advice`trib del-node ${seedsOf(surveyed)} ${id}`,
   });
   const { id: nodeId } = named;
   const topology = await withNamedNode(context.pool, surveyed, named);
@@ -125,7 +125,7 @@ function undrained(masterId: string, topology: Topology, seeds: string): TribEve
   const remove = advice`trib del-node ${seeds} ${name} --drain`;
   return [
     warning(
-      `${name} stays, with ${counted(master.slotCount, 'slot')}. To drain and remove it too: ${remove}`,
+      say`${name} stays, with ${counted(master.slotCount, 'slot')}. To drain and remove it too: ${remove}`,
     ),
   ];
 }

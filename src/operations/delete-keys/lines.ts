@@ -1,11 +1,11 @@
 /** Output of `trib delete-keys`. */
 
-import { commandWithAccess } from '../../cli/access/advised-access.ts';
+import { textWithAccess } from '../../cli/access/advised-access.ts';
 import type { Session } from '../../cli/session.ts';
 import { marked } from '../../cli/views/marks.ts';
 import type { EventOf, Output } from '../../cli/views/output.ts';
 import { capital } from '../../cli/views/terminal/text.ts';
-import { commandLine } from '../../core/advice.ts';
+import { advice, say, type Text } from '../../core/advice.ts';
 import { counted } from '../../core/counted.ts';
 import { describeStep, type Plan } from '../../plan/plan.ts';
 import { stepsOf } from '../../plan/steps/kinds.ts';
@@ -38,7 +38,7 @@ function examplesOf({ steps }: Plan): string[] {
   return stepsOf(steps, 'delete-keys').flatMap(({ examples }) => examples);
 }
 
-function endLines({ deleted, isExact, isComplete }: EventOf<'deletion-ended'>, session: Session): string[] {
+function endLines({ deleted, isExact, isComplete }: EventOf<'deletion-ended'>, session: Session): Text[] {
   const text = `Deleted ${isExact ? '' : 'about '}${counted(deleted, 'key')}${isComplete ? '' : ' so far'}.`;
   const doubt = isExact ? '' : ' The number is not exact, because a master changed or did not answer.';
   return [
@@ -48,7 +48,7 @@ function endLines({ deleted, isExact, isComplete }: EventOf<'deletion-ended'>, s
       : [
           marked(
             'note',
-            `If the rest must stay, drop the plans of this cluster: ${commandWithAccess(commandLine`trib resume --forget`, session.sides)}`,
+            say`If the rest must stay, drop the plans of this cluster: ${textWithAccess(advice`trib resume --forget`, session.sides)}`,
             session,
           ),
         ]),

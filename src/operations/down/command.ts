@@ -46,10 +46,10 @@ export class Down extends BareCommand {
         ...result,
       };
       // Scripts read this document as one line.
-      if (session.mode === 'json') session.write(`${JSON.stringify(document)}\n`);
+      if (session.mode === 'json') session.print(JSON.stringify(document));
       else writeResult(session, 'down', document);
       return;
     }
-    session.write(downText(dir, ended));
+    session.print(downText(dir, ended));
   }
 }

@@ -2,6 +2,7 @@
 
 import { TribCommand } from '../../cli/base-command.ts';
 import { eventLine } from '../../cli/views/data.ts';
+import { say } from '../../core/advice.ts';
 import { exitCodes } from '../../core/errors.ts';
 import { asJson, asYaml } from './lines.ts';
 import { exportLayout } from './run.ts';
@@ -21,10 +22,10 @@ export class Export extends TribCommand {
     const { flags, words } = await this.read(Export);
     const session = await this.readingSession(flags, words);
     for await (const event of exportLayout(session.connection)) {
-      if (session.mode === 'events') session.write(`${eventLine(event)}\n`);
+      if (session.mode === 'events') session.print(eventLine(event));
       else if (event.type === 'exported')
         session.write(session.mode === 'json' ? asJson(event.layout) : asYaml(event.layout));
-      else if (event.type === 'note') session.writeError(`[WARNING] ${event.message}\n`);
+      else if (event.type === 'note') session.printError(say`[WARNING] ${event.message}`);
       if (event.type === 'finished' && !event.ok) process.exitCode = exitCodes.failed;
     }
   }

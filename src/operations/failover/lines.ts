@@ -1,7 +1,7 @@
 /** Output of `trib failover`. */
 
 import type { Output } from '../../cli/views/output.ts';
-import { advice } from '../../core/advice.ts';
+import { advice, say } from '../../core/advice.ts';
 import { counted } from '../../core/counted.ts';
 import { nameOfRef, type Step } from '../../plan/plan.ts';
 import { stepsOf } from '../../plan/steps/kinds.ts';
@@ -11,7 +11,7 @@ export const output: Output = {
     from: 'failover-started',
     stopping:
       'Cancelling the failover, or finishing it if a replica is being promoted.\nPress Ctrl-C again to exit at once; writes can then be lost, and the replicas may keep a changed replica-priority.',
-    stopped: `Stopped. The Sentinels may finish the failover, and what the old master accepts until they make it a replica is lost.\nSee the roles and the replica-priority of each server: ${advice`trib nodes`}`,
+    stopped: say`Stopped. The Sentinels may finish the failover, and what the old master accepts until they make it a replica is lost.\nSee the roles and the replica-priority of each server: ${advice`trib nodes`}`,
   },
   pipe: { success: 'The replica is now the master.' },
   terminal: {

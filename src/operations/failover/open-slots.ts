@@ -9,7 +9,7 @@ import { openSlotsOf } from '../../cluster/slots/replica-slots.ts';
 import type { Context } from '../../context/context.ts';
 import { type TribEvent, warningIfAccepted } from '../../context/events.ts';
 import { runningJobs } from '../../context/jobs/running-jobs.ts';
-import { advice } from '../../core/advice.ts';
+import { advice, say } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
 import type { Plan } from '../../plan/plan.ts';
 import { stepsOf } from '../../plan/steps/kinds.ts';
@@ -33,7 +33,7 @@ export async function checkOpenSlots(
     const refusal = new TribError('unsafe', message, {
       reason: 'data-at-risk',
       node: nameOfNode(master),
-      hint: `Let the tool that moves them finish, or close them first: ${advice`trib fix ${seedsOf(topology)}`}`,
+      hint: say`Let the tool that moves them finish, or close them first: ${advice`trib fix ${seedsOf(topology)}`}`,
     });
     warnings.push(warningIfAccepted(step.way !== 'manual', refusal));
   }

@@ -10,9 +10,8 @@ import {
   spreadingPromotions,
 } from '../../cluster/placement/master-spread.ts';
 import { seedsOf } from '../../cluster/remedies/remedy.ts';
-import { advice } from '../../core/advice.ts';
+import { advice, asAlternative, joinText, say } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
-import { asAlternative } from '../../core/hint.ts';
 import { refuseNewMembers } from '../../plan/obstacles.ts';
 import { type PlainPlan, plainPlan } from '../../plan/plan.ts';
 import { agreementOf } from '../../plan/steps/waits.ts';
@@ -52,14 +51,14 @@ export function planAwayFrom(topology: Topology, place: string, there: readonly 
   const seeds = seedsOf(topology);
   throw new TribError(
     'unsafe',
-    stuck.map((name) => `${name} has no replica outside ${place} that is in sync.`).join('\n'),
+    joinText(stuck.map((name) => `${name} has no replica outside ${place} that is in sync.`)),
     {
       reason: 'too-few-nodes',
       unchanged: true,
       hint: [
-        `See ${advice`trib check ${seeds}`}.`,
+        say`See ${advice`trib check ${seeds}`}.`,
         asAlternative(
-          `Or add one: ${advice`trib add-node NEW_HOST:PORT ${seeds} --replica --master-id ${stuck[0] ?? 'NODE'}`}.`,
+          say`Or add one: ${advice`trib add-node NEW_HOST:PORT ${seeds} --replica --master-id ${stuck[0] ?? 'NODE'}`}.`,
         ),
       ],
     },

@@ -19,11 +19,9 @@ import {
 import { hasSynced } from '../../cluster/outages/copies.ts';
 import { findSides, peersOf } from '../../cluster/outages/sides.ts';
 import { failoverAdvice } from '../../cluster/remedies/failover-advice.ts';
-import { partsOfRemedies, seedsOf } from '../../cluster/remedies/remedy.ts';
-import { advice } from '../../core/advice.ts';
+import { seedsOf } from '../../cluster/remedies/remedy.ts';
+import { advice, asAlternative, asState, type Hint, say, withFlag } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
-import type { Hint } from '../../core/hint.ts';
-import { asAlternative, asState, withFlag } from '../../core/hint.ts';
 import { type PlainPlan, plainPlan, refTo, type Step } from '../../plan/plan.ts';
 import type { FailoverWay } from '../../plan/steps/failover.ts';
 import { agreementOf } from '../../plan/steps/waits.ts';
@@ -49,7 +47,7 @@ export function planFailover(topology: Topology, { replicaId, way }: FailoverReq
     throw new TribError('unsafe', `${copying}.`, {
       reason: 'replica-not-ready',
       node: nameOfNode(replica),
-      hint: `Try again when it is in sync: ${advice`trib wait ${seedsOf(topology)} --for replicas`}`,
+      hint: say`Try again when it is in sync: ${advice`trib wait ${seedsOf(topology)} --for replicas`}`,
     });
   if (replica.view === undefined)
     throw new TribError('unsafe', `${nameOfNode(replica)} does not answer, so it cannot be promoted.`, {
@@ -161,8 +159,8 @@ function refuseWithoutMaster(topology: Topology, replica: ClusterNode, master: C
         node: nameOfNode(replica),
         hint:
           hasSynced(replica) || replica.view.keyCount > 0
-            ? [...partsOfRemedies(syncRemedies(topology, replica)), force]
-            : [asState('It has no copy yet.'), ...partsOfRemedies(syncRemedies(topology, replica))],
+            ? [...syncRemedies(topology, replica), force]
+            : [asState('It has no copy yet.'), ...syncRemedies(topology, replica)],
       },
     );
   }

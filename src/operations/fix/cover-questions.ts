@@ -9,8 +9,8 @@ import type { Session } from '../../cli/session.ts';
 import { ifFailed } from '../../client/command.ts';
 import { slotOwners } from '../../cluster/model/topology.ts';
 import { ownersIn, type SlotReport } from '../../cluster/slots/slot-report.ts';
+import { nothingChanged } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
-import { nothingChanged } from '../../core/hint.ts';
 import { formatRanges, rangesOf } from '../../protocol/slots/slot-set.ts';
 import { check } from '../check/run.ts';
 

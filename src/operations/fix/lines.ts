@@ -8,6 +8,7 @@ import type { EventOf, Output } from '../../cli/views/output.ts';
 import { movedText } from '../../cli/views/plan-lines.ts';
 import { notice } from '../../cli/views/terminal/text.ts';
 import { nameOfNode } from '../../cluster/model/topology.ts';
+import { joinText } from '../../core/advice.ts';
 import { counted } from '../../core/counted.ts';
 import type { Step } from '../../plan/plan.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
@@ -43,7 +44,7 @@ export const output: Output = {
     on: {
       'keys-differ'({ slot, keys, nodes }, session) {
         const text = `Slot ${slot}: ${counted(keys.length, 'key')} ${keys.length === 1 ? 'has' : 'have'} different values on ${nodes.map(formatAddress).join(' and ')}. Nothing was overwritten:`;
-        return notice('warning', shortenLists([text, ...keyLines(keys)].join('\n'), session.width), session);
+        return notice('warning', shortenLists(joinText([text, ...keyLines(keys)]), session.width), session);
       },
     },
     showsRemaining: true,

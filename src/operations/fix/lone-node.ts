@@ -2,10 +2,8 @@
 
 import type { ClientPool } from '../../client/pool.ts';
 import { nameOfNode, type Topology } from '../../cluster/model/topology.ts';
-import { partsOfRemedies } from '../../cluster/remedies/remedy.ts';
-import { advice } from '../../core/advice.ts';
+import { advice, asAlternative, say } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
-import { asAlternative } from '../../core/hint.ts';
 import { isRoutable } from '../../protocol/text/ips.ts';
 import { askNetwork } from '../../survey/peer-address.ts';
 import { findSidecar } from '../../survey/sidecar.ts';
@@ -27,9 +25,11 @@ export async function refuseLoneBehindSidecar(pool: ClientPool, { nodes }: Topol
     node: name,
     unchanged: true,
     hint: [
-      ...partsOfRemedies(sidecar.remedies),
-      `Then create the cluster from all its nodes: ${advice`trib create ${name} HOST:PORT HOST:PORT...`}`,
-      asAlternative(`For a cluster of this node alone: ${advice`trib create ${name} --allow-few-masters`}`),
+      ...sidecar.remedies,
+      say`Then create the cluster from all its nodes: ${advice`trib create ${name} HOST:PORT HOST:PORT...`}`,
+      asAlternative(
+        say`For a cluster of this node alone: ${advice`trib create ${name} --allow-few-masters`}`,
+      ),
     ],
   });
 }

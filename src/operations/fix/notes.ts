@@ -18,7 +18,7 @@ import { openSlotsIn } from '../../cluster/slots/open-slots.ts';
 import { openSlotsOf } from '../../cluster/slots/replica-slots.ts';
 import type { Context } from '../../context/context.ts';
 import { deletedKeysWarning, doubtWarning, type TribEvent, warning } from '../../context/events.ts';
-import { advice } from '../../core/advice.ts';
+import { advice, say, type Text } from '../../core/advice.ts';
 import { leftJournals } from '../../move/journal/open.ts';
 import type { Plan } from '../../plan/plan.ts';
 import { slotsOfPlan } from '../../plan/slots-of-plan.ts';
@@ -60,11 +60,11 @@ export function strayNote(slots: readonly number[], wereToGo: boolean): TribEven
 }
 
 /** `cautions`: the hints of conflicts that --replace would resolve wrongly. */
-export function leftNotes(slots: SlotSet, cautions: readonly string[], searched: boolean): TribEvent[] {
+export function leftNotes(slots: SlotSet, cautions: readonly Text[], searched: boolean): TribEvent[] {
   const left = `Slots ${formatRanges(slots.ranges(), ',')} were not repaired, to avoid overwriting keys.`;
   const again = searched ? advice`trib fix --search-multiple-owners --replace` : advice`trib fix --replace`;
-  const usual = `Delete the wrong copies, or run ${again} to keep the values of the node that serves the slot.`;
-  return (cautions.length === 0 ? [`${left} ${usual}`] : [left, ...cautions]).map(warning);
+  const usual = say`Delete the wrong copies, or run ${again} to keep the values of the node that serves the slot.`;
+  return (cautions.length === 0 ? [say`${left} ${usual}`] : [left, ...cautions]).map(warning);
 }
 
 /** Warns of masters that refuse writes. A repair of slots does not change that, and must not look as if all were well. */
@@ -74,7 +74,7 @@ export async function refusalNotes(pool: ClientPool, topology: Topology): Promis
     const client = pool.at(master);
     const [info, settings] = await Promise.all([client.info(), askSettings(client, writeSettings)]);
     return writeRefusalsOf(info, settings ?? new Map(), master.address, seeds).map(({ reason }) =>
-      warning(`${nameOfNode(master)} refuses writes: ${reason}. See ${advice`trib check ${seeds}`}`),
+      warning(say`${nameOfNode(master)} refuses writes: ${reason}. See ${advice`trib check ${seeds}`}`),
     );
   };
   const notes = slotHolders(topology)

@@ -7,6 +7,7 @@ import { rootOf } from '../../cluster/outages/copies.ts';
 import { type HiddenKeys, oldCopiesInDoubt, slotsOfKeys } from '../../cluster/slots/old-copies.ts';
 import { answeringMasters, claimantsBySlot, type SlotFacts } from '../../cluster/slots/slot-facts.ts';
 import { doubtWarning, type TribEvent } from '../../context/events.ts';
+import { hintText, joinText } from '../../core/advice.ts';
 import { groupBy, sumOf } from '../../core/collections.ts';
 import type { LeftJournal } from '../../move/journal/folder.ts';
 import { slotsOf } from '../../move/journal/left.ts';
@@ -99,8 +100,8 @@ export function deletionOf({ node, owner, hidden }: OldCopies): DeleteOldCopies 
 }
 
 export function oldCopiesNote({ node, owner, hidden }: OldCopies): TribEvent {
-  const { message, hint } = oldCopiesInDoubt(node.address, owner.address, hidden);
-  return doubtWarning('hidden-keys', `${message}\n${hint}`);
+  const { text, remedies } = oldCopiesInDoubt(node.address, owner.address, hidden);
+  return doubtWarning('hidden-keys', joinText([text, hintText(remedies)]));
 }
 
 export function gatheringNote({ node, hidden }: OldCopies): TribEvent {

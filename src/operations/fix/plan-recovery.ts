@@ -21,9 +21,8 @@ import { orphanedTargets } from '../../cluster/outages/broken-moves.ts';
 import { MastersUnreachable } from '../../cluster/outages/masters-unreachable.ts';
 import { type Outage, type Recovery, replacesUnreachable } from '../../cluster/outages/recovery.ts';
 import { seedsOf } from '../../cluster/remedies/remedy.ts';
-import { advice } from '../../core/advice.ts';
+import { advice, asAlternative, say } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
-import { asAlternative } from '../../core/hint.ts';
 import { promotionStep } from '../../move/recovery/plan-shards.ts';
 import { type NodeRef, refTo, type Step } from '../../plan/plan.ts';
 import { replicateStep } from '../../plan/steps/replicate.ts';
@@ -35,8 +34,8 @@ export function refuseRecovery(topology: Topology, recovery: Recovery, withUnrea
   const hint =
     mayHaveMoved(topology) && !withUnreachable
       ? [
-          `If the nodes have new addresses, list them all: ${advice`trib fix HOST:PORT HOST:PORT HOST:PORT...`}`,
-          asAlternative(`Otherwise see: ${advice`trib check ${seedsOf(topology)}`}`),
+          say`If the nodes have new addresses, list them all: ${advice`trib fix HOST:PORT HOST:PORT HOST:PORT...`}`,
+          asAlternative(say`Otherwise see: ${advice`trib check ${seedsOf(topology)}`}`),
         ]
       : explainInParts(topology, findProblems(topology));
   if (typeof obstacle === 'string')

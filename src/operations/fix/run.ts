@@ -14,7 +14,7 @@ import { findProblems, hasErrors } from '../../cluster/findings/health.ts';
 import type { Judge } from '../../cluster/findings/judge-findings.ts';
 import { isUp } from '../../cluster/model/node-state.ts';
 import type { Topology } from '../../cluster/model/topology.ts';
-import { describeRemedies, type Remedy, seedsOf } from '../../cluster/remedies/remedy.ts';
+import { seedsOf } from '../../cluster/remedies/remedy.ts';
 import { thoseInDoubt } from '../../cluster/slots/old-copies.ts';
 import { openSlotsOf } from '../../cluster/slots/replica-slots.ts';
 import { type SlotFacts, slotsInDoubt, slotsWithStrays } from '../../cluster/slots/slot-facts.ts';
@@ -22,7 +22,7 @@ import { reportSlots } from '../../cluster/slots/slot-report.ts';
 import type { Context } from '../../context/context.ts';
 import { type Finished, note, type TribEvent, warning } from '../../context/events.ts';
 import type { SeededOptions } from '../../context/options.ts';
-import { advice, commandLine } from '../../core/advice.ts';
+import { advice, adviceKey, hintText, type Remedy, say, type Text } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
 import { escapeKey } from '../../core/escape.ts';
 import { type Confirming, confirmRequest } from '../../engine/requests/confirm.ts';
@@ -121,7 +121,7 @@ class Repair {
   readonly #context: Context & FixOptions;
   /** Slots with differing keys, which stay unchanged. */
   readonly #left = new SlotSet();
-  readonly #cautions: string[] = [];
+  readonly #cautions: Text[] = [];
   /** The cluster as it was when the first plan was made. */
   #approved: Topology | undefined;
   /** Those without a journal, which the last round has not gathered. */
@@ -245,8 +245,8 @@ class Repair {
     const hasOldCopies = slotsOfCopies(this.#oldCopies).within(finding.slots).size > 0;
     if (this.#approved === undefined && !isMoving && !hasOldCopies) return finding;
     const flags = this.#context.withUnreachable ? ['--fix-with-unreachable-masters'] : [];
-    const same = [[], flags].map((words) => commandLine`trib fix ${seedsOf(topology)} ${words}`);
-    const isSame = ({ command = '' }: Remedy): boolean => same.includes(command);
+    const same = [[], flags].map((words) => adviceKey(advice`trib fix ${seedsOf(topology)} ${words}`));
+    const isSame = ({ command }: Remedy): boolean => same.includes(adviceKey(command));
     if (!finding.remedies?.some(isSame)) return finding;
     const otherwise = this.#left.size > 0 ? 'Resolve the keys that differ' : 'See the logs of these nodes';
     const text = hasOldCopies
@@ -256,7 +256,7 @@ class Repair {
       ? { action: 'wait', text: 'Let the move end' }
       : { action: 'inspect', text };
     const remedies = finding.remedies.map((one) => (isSame(one) ? remedy : one));
-    return { ...finding, cure: describeRemedies(remedies), remedies };
+    return { ...finding, cure: remedies, remedies };
   }
 
   #request({ moving }: Diagnosis, ofOldCopies: SlotSet): FixRequest {
@@ -324,7 +324,7 @@ class Repair {
       });
     } catch (error) {
       if (!(error instanceof KeysDiffer)) throw error;
-      if (!error.mayReplace) this.#cautions.push(error.hint ?? '');
+      if (!error.mayReplace) this.#cautions.push(hintText(error.remedies));
       for (const { slot, database, keys, nodes } of error.found) {
         this.#left.add(slot);
         yield { type: 'keys-differ', slot, database, keys: keys.map(escapeKey), nodes };
@@ -358,7 +358,7 @@ class Repair {
     const undo = this.#context.rollBack === true ? ['--roll-back'] : [];
     for (const reason of moving.reasons)
       yield note(
-        `${reason} They were skipped. To repair them anyway, add --fix-moving-slots: ${advice`trib fix ${seedsOf(topology)} ${undo} --fix-moving-slots`}`,
+        say`${reason} They were skipped. To repair them anyway, add --fix-moving-slots: ${advice`trib fix ${seedsOf(topology)} ${undo} --fix-moving-slots`}`,
       );
     yield* await refusalNotes(this.#context.pool, topology);
     const fault = addressFault(topology);

@@ -9,7 +9,7 @@ import { slotsInDoubt } from '../../cluster/slots/slot-facts.ts';
 import type { Context } from '../../context/context.ts';
 import { DataWait, joinLimit } from '../../context/data-wait/wait.ts';
 import { type Worker, workersIn } from '../../context/data-wait/workers.ts';
-import { advice } from '../../core/advice.ts';
+import { advice, say } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
 import { recoverySteps } from './plan-recovery.ts';
 
@@ -34,7 +34,7 @@ export async function untilRecovered(resurvey: () => Promise<Topology>, context:
   });
   if (reason === undefined || context.signal.aborted) return;
   throw new TribError('timeout', `The cluster has not recovered: ${reason}.`, {
-    hint: `To see why, use ${advice`trib check`}.`,
+    hint: say`To see why, use ${advice`trib check`}.`,
   });
 }
 

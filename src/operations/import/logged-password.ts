@@ -2,9 +2,8 @@
 
 import { ifFailed } from '../../client/command.ts';
 import type { NodeClient } from '../../client/node-client.ts';
-import { advice } from '../../core/advice.ts';
+import { advice, asAlternative, say } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
-import { asAlternative } from '../../core/hint.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import { fieldsOf } from '../../protocol/text/fields.ts';
 import { serverHasBug } from '../../protocol/text/server-bugs.ts';
@@ -33,7 +32,7 @@ export async function refuseLoggedPassword(
       hint: [
         'Turn its slow log off first, with CONFIG SET slowlog-log-slower-than -1.',
         asAlternative(
-          `Or, if the cluster is empty, copy the keys without giving the password to the source, where they stay: ${advice`trib sync HOST:PORT --from ${name} --once`}`,
+          say`Or, if the cluster is empty, copy the keys without giving the password to the source, where they stay: ${advice`trib sync HOST:PORT --from ${name} --once`}`,
         ),
       ],
     },

@@ -5,6 +5,7 @@ import { type Session, writeJson } from '../../cli/session.ts';
 import { eventLine } from '../../cli/views/data.ts';
 import { type Mark, marked } from '../../cli/views/marks.ts';
 import type { TribEvent } from '../../context/events.ts';
+import { adviceKey, type Text } from '../../core/advice.ts';
 import type { ListedKey } from '../../plan/key-reports.ts';
 import { escapedName } from './names.ts';
 
@@ -27,7 +28,7 @@ async function* whileRead(events: Events): Events {
 }
 
 async function showEvents(events: Events, session: Session): Promise<void> {
-  for await (const event of events) session.write(`${eventLine(event)}\n`);
+  for await (const event of events) session.print(eventLine(event));
 }
 
 async function showJson(events: Events, listsNames: boolean, session: Session): Promise<void> {
@@ -57,11 +58,11 @@ async function showJson(events: Events, listsNames: boolean, session: Session): 
 async function showText(list: List, listsNames: boolean, session: Session): Promise<void> {
   const line = session.isTerminal && !session.isQuiet ? await progressLine(session) : undefined;
   const said = new Set<string>();
-  const say = (mark: Mark, text: string): void => {
+  const tell = (mark: Mark, text: Text): void => {
     if (mark === 'note' && session.isQuiet) return;
     line?.clear();
-    if (!said.has(text)) session.writeError(`${marked(mark, text, session)}\n`);
-    said.add(text);
+    if (!said.has(adviceKey(text))) session.printError(marked(mark, text, session));
+    said.add(adviceKey(text));
   };
   const write = (text: string): void => {
     line?.clear();
@@ -72,8 +73,8 @@ async function showText(list: List, listsNames: boolean, session: Session): Prom
     for await (const event of whileRead(list(write))) {
       line?.show(event);
       if (event.type === 'keys-listed' && event.keys.length > 0) print(event.keys.map(nameLine));
-      if (event.type === 'note') say(event.severity, event.message);
-      if (event.type === 'retrying') say('warning', `${event.reason} (trying again)`);
+      if (event.type === 'note') tell(event.severity, event.message);
+      if (event.type === 'retrying') tell('warning', `${event.reason} (trying again)`);
       if (event.type === 'keys-counted' && !listsNames)
         print((await import('./lines.ts')).reportLines(event, session));
     }

@@ -48,7 +48,7 @@ export class Locate extends TribCommand {
     const request = { keys: keys.map(unescapeKey), database: flags.database };
     const locations: KeyLocation[] = [];
     for await (const event of locate({ ...request, ...session.connection })) {
-      if (session.mode === 'events') session.write(`${eventLine(event)}\n`);
+      if (session.mode === 'events') session.print(eventLine(event));
       if (event.type === 'key-located') locations.push(event.location);
     }
     const errors = new Set(locations.flatMap(({ error }) => error ?? []));
@@ -57,6 +57,6 @@ export class Locate extends TribCommand {
     if (session.mode !== 'human') return;
     const asTyped = locations.map((location, index) => ({ ...location, key: keys[index] ?? '' }));
     session.write(await locationsText(asTyped, session));
-    for (const error of errors) session.writeError(`[ERR] ${error}\n`);
+    for (const error of errors) session.printError(`[ERR] ${error}`);
   }
 }

@@ -1,8 +1,10 @@
 /** Output of `trib locate`. */
+
 import type { Session } from '../../cli/session.ts';
 import { type Table, tableLines } from '../../cli/views/table.ts';
 import { byteCount } from '../../core/byte-count.ts';
 import { escapeBytes } from '../../core/escape.ts';
+import { asLines } from '../../core/render.ts';
 import type { KeyLocation } from '../../survey/key-location.ts';
 
 /** A row for each key, then a line for each key whose slot is moving. */
@@ -20,7 +22,7 @@ export async function locationsText(locations: readonly KeyLocation[], session: 
   const table = { head: ['key', 'slot', 'master', 'replicas', 'type', 'size', 'length'], rows };
   const lines = session.isTerminal ? await terminalLines(table, session) : tableLines(table);
   const moves = locations.filter(({ movingTo }) => movingTo !== null).map(moveLine);
-  return `${[...lines, ...(moves.length === 0 ? [] : ['', ...moves])].join('\n')}\n`;
+  return asLines([...lines, ...(moves.length === 0 ? [] : ['', ...moves])]);
 }
 
 async function terminalLines({ head, rows }: Table, session: Session): Promise<string[]> {

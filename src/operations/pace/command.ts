@@ -6,7 +6,7 @@ import { TribCommand } from '../../cli/base-command.ts';
 import { type FlagsOf, milliseconds, percent, wholeNumber } from '../../cli/flags/shared.ts';
 import { writeResult } from '../../cli/views/result.ts';
 import { longestPauseMs, maxKeysPerSecond, type PaceChange } from '../../context/jobs/messages.ts';
-import { advice } from '../../core/advice.ts';
+import { advice, say } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
 import { linesOf } from './lines.ts';
 import { changePace } from './run.ts';
@@ -51,13 +51,13 @@ export class Pace extends TribCommand {
     const jobs = await changePace({ change, ...session.connection });
     if (jobs.length === 0 && change !== undefined) {
       throw new TribError('failed', 'No trib is changing this cluster, so there is no pace to set.', {
-        hint: `Set the pace when you start a job: ${advice`trib reshard --rate N --max-pause MS`}. Jobs whose ACL user has no access to Pub/Sub channels are not found.`,
+        hint: say`Set the pace when you start a job: ${advice`trib reshard --rate N --max-pause MS`}. Jobs whose ACL user has no access to Pub/Sub channels are not found.`,
       });
     }
     if (session.mode !== 'human')
       writeResult(session, 'pace', { ok: true, changed: change !== undefined, jobs }, 'jobs');
     else if (jobs.length === 0) session.write('No trib is changing this cluster.\n');
-    else session.write(jobs.flatMap(linesOf).join(''));
+    else session.print(...jobs.flatMap(linesOf));
   }
 }
 

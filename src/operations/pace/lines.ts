@@ -10,14 +10,12 @@ export function linesOf(job: PacedJob): string[] {
   const { keys, keysPerSecond, limits, givesWayOn, notes } = job;
   const total = keys.total === null ? '' : ` of ${keys.total}`;
   return [
-    `${describeJob(job, Date.now())}\n`,
-    `  ${keys.done}${total} keys ${job.operation === 'delete-keys' ? 'deleted' : 'moved'}, ${keysPerSecond} a second. ${paceText(limits)}.\n`,
+    describeJob(job, Date.now()),
+    `  ${keys.done}${total} keys ${job.operation === 'delete-keys' ? 'deleted' : 'moved'}, ${keysPerSecond} a second. ${paceText(limits)}.`,
     ...(givesWayOn.length === 0 || limits.paused
       ? []
-      : [
-          `  It is throttled to leave time for the clients of ${givesWayOn.map(formatAddress).join(', ')}.\n`,
-        ]),
-    ...notes.map((note) => `  ${note}\n`),
+      : [`  It is throttled to leave time for the clients of ${givesWayOn.map(formatAddress).join(', ')}.`]),
+    ...notes.map((note) => `  ${note}`),
   ];
 }
 

@@ -9,9 +9,9 @@ import {
   kindOfSetting,
   proxyOf,
   type Settings,
+  settingFlags,
   settingNames,
   settingsIn,
-  settingWords,
 } from '../../cli/access/settings.ts';
 import { BareCommand } from '../../cli/base-command.ts';
 import { outputFlags, volumeFlags } from '../../cli/flags/shared.ts';
@@ -25,13 +25,13 @@ import { marked, writeWarning } from '../../cli/views/marks.ts';
 import { writeResult } from '../../cli/views/result.ts';
 import { tableLines } from '../../cli/views/table.ts';
 import { capital } from '../../cli/views/terminal/text.ts';
-import { commandLine } from '../../core/advice.ts';
+import { advice, say } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
 import { homeFolder } from '../../core/home-folders.ts';
 import { chosenDatabase, formatAddress, parseEndpoints } from '../../protocol/text/addresses.ts';
 import { zonesFlags, zonesIn } from '../topology/zones-flag.ts';
 
-const { pass: _, askpass: __, ...settingFlags } = connectionFlags;
+const { pass: _, askpass: __, ...ownFlags } = connectionFlags;
 
 const actions = ['add', 'list', 'show', 'remove'];
 
@@ -52,7 +52,7 @@ export class ProfileCommand extends BareCommand {
     ...zonesFlags,
     ...volumeFlags,
     ...outputFlags,
-    ...settingFlags,
+    ...ownFlags,
   };
 
   override async run(): Promise<void> {
@@ -62,7 +62,10 @@ export class ProfileCommand extends BareCommand {
     const session = await this.session({ json, events, quiet, 'no-color': flags['no-color'] });
     const [action = 'list', given, ...rest] = words;
     const settings = settingsIn(flags);
-    const [needless] = [...settingWords(settings, 'cluster'), ...(flags.replace ? ['--replace'] : [])];
+    const [needless] = [
+      ...settingFlags(settings, 'cluster').map(({ name }) => name),
+      ...(flags.replace ? ['--replace'] : []),
+    ];
     if (action !== 'add' && needless !== undefined)
       throw new TribError('usage', `${needless} only works with trib profile add.`);
     if (action === 'list') {
@@ -134,8 +137,8 @@ async function add(profile: Profile, replace: boolean, session: Session): Promis
       name,
       ...fieldsOf(profile),
     });
-  session.write(`${marked('done', `Saved @${name} in ${profileFile()}`, session)}\n`);
-  if (!session.isQuiet) session.write(`To try it: ${commandLine`trib check ${profileWord(name)}`}\n`);
+  session.print(marked('done', `Saved @${name} in ${profileFile()}`, session));
+  if (!session.isQuiet) session.print(say`To try it: ${advice`trib check ${profileWord(name)}`}`);
 }
 
 async function remove(name: string, session: Session): Promise<void> {
@@ -147,7 +150,7 @@ async function remove(name: string, session: Session): Promise<void> {
   });
   if (session.mode !== 'human')
     writeResult(session, 'profile', { ok: true, changed: true, file: profileFile(), name });
-  else session.write(`${marked('done', `Removed @${name}. Its cluster was not changed.`, session)}\n`);
+  else session.print(marked('done', `Removed @${name}. Its cluster was not changed.`, session));
 }
 
 /** With --quiet only the names, for completion. */
@@ -163,17 +166,12 @@ function list(profiles: readonly Profile[], session: Session): void {
     writeResult(session, 'profile', { ok: true, file: profileFile(), profiles: all });
   } else if (session.isQuiet) session.write(rows.map(([name]) => `${name}\n`).join(''));
   else if (rows.length === 0)
-    session.write(`There are no profiles. To add one: ${commandLine`trib profile add NAME HOST:PORT`}\n`);
-  else session.write(`${tableLines({ head: ['profile', 'addresses', 'user', 'tls'], rows }).join('\n')}\n`);
+    session.print(say`There are no profiles. To add one: ${advice`trib profile add NAME HOST:PORT`}`);
+  else session.print(...tableLines({ head: ['profile', 'addresses', 'user', 'tls'], rows }));
 }
 
 function show(profile: Profile, session: Session): void {
   const fields = { name: profile.name, ...fieldsOf(profile) };
   if (session.mode !== 'human') writeResult(session, 'profile', { ok: true, ...fields });
-  else
-    session.write(
-      Object.entries(fields)
-        .map(([name, value]) => `${name}: ${value}\n`)
-        .join(''),
-    );
+  else session.print(...Object.entries(fields).map(([name, value]) => `${name}: ${value}`));
 }

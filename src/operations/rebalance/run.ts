@@ -16,7 +16,7 @@ import { seedsOf } from '../../cluster/remedies/remedy.ts';
 import type { Context } from '../../context/context.ts';
 import { note, type TribEvent, warning } from '../../context/events.ts';
 import type { SeededOptions } from '../../context/options.ts';
-import { advice } from '../../core/advice.ts';
+import { advice, say } from '../../core/advice.ts';
 import { groupBy } from '../../core/collections.ts';
 import { TribError } from '../../core/errors.ts';
 import { escapeKey } from '../../core/escape.ts';
@@ -116,7 +116,7 @@ function refuseToRefill({ weights, useEmptyMasters }: RebalanceRequest, start: S
       {
         reason: 'unfinished-run',
         unchanged: true,
-        hint: `To go on emptying that shard: ${advice`trib resume ${seedsOf(actual)}`}`,
+        hint: say`To go on emptying that shard: ${advice`trib resume ${seedsOf(actual)}`}`,
       },
     );
   }
@@ -125,7 +125,7 @@ function refuseToRefill({ weights, useEmptyMasters }: RebalanceRequest, start: S
 function pileUpNotes(topology: Topology): TribEvent[] {
   if (advisedPromotions(topology).length === 0) return [];
   const spread = advice`trib failover ${seedsOf(topology)} --spread`;
-  return [note(`Masters pile up on a host or in a zone. To spread them: ${spread}`)];
+  return [note(say`Masters pile up on a host or in a zone. To spread them: ${spread}`)];
 }
 
 async function withIds(

@@ -15,7 +15,7 @@ import {
   type Topology,
 } from '../../cluster/model/topology.ts';
 import { argumentFor, seedsOf } from '../../cluster/remedies/remedy.ts';
-import { advice } from '../../core/advice.ts';
+import { advice, joinText, say, type Text } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
 import { refuseNewMembers } from '../../plan/obstacles.ts';
 import { type NodeRef, type PlainPlan, plainPlan, refTo, type Step } from '../../plan/plan.ts';
@@ -91,12 +91,12 @@ function unknownSuccessor(topology: Topology, old: ClusterNode, node: ClusterNod
   return new TribError(
     'unsafe',
     `${argumentFor(old)} is a dead master without slots, and the nodes do not show which master has replaced it.`,
-    { unchanged: true, hint: stepsWithoutSuccessor(topology, old, nameOfNode(node)).join('\n') },
+    { unchanged: true, hint: joinText(stepsWithoutSuccessor(topology, old, nameOfNode(node))) },
   );
 }
 
 /** Advises what to do in place of replacing a dead master whose shard is unknown. */
-export function stepsWithoutSuccessor(topology: Topology, old: ClusterNode, newName: string): string[] {
+export function stepsWithoutSuccessor(topology: Topology, old: ClusterNode, newName: string): Text[] {
   const seeds = seedsOf(topology);
   const countOf = ({ id }: ClusterNode): number => replicasOf(topology, id).filter(isUp).length;
   // A dead replica will get a substitute of its own.
@@ -106,8 +106,8 @@ export function stepsWithoutSuccessor(topology: Topology, old: ClusterNode, newN
   );
   const master = neediest === undefined ? [] : ['--master-id', nameOfNode(neediest)];
   return [
-    `Give the new node to the master with the fewest replicas: ${advice`trib add-node ${newName} ${seeds} --replica ${master} --copy-setup`}`,
-    `Then remove the dead one: ${advice`trib del-node ${seeds} ${old.id}`}`,
+    say`Give the new node to the master with the fewest replicas: ${advice`trib add-node ${newName} ${seeds} --replica ${master} --copy-setup`}`,
+    say`Then remove the dead one: ${advice`trib del-node ${seeds} ${old.id}`}`,
   ];
 }
 

@@ -9,7 +9,7 @@ import { type ClusterNode, hasAddress, nodeById } from '../../cluster/model/topo
 import { seedsOf } from '../../cluster/remedies/remedy.ts';
 import type { TribEvent } from '../../context/events.ts';
 import type { SeededOptions } from '../../context/options.ts';
-import { commandLine } from '../../core/advice.ts';
+import { advice, type Text } from '../../core/advice.ts';
 import { filterAsync } from '../../core/collections.ts';
 import { runRequest } from '../../engine/requests/run-request.ts';
 import {
@@ -57,8 +57,7 @@ export function replaceNode(options: ReplaceNodeOptions): AsyncGenerator<TribEve
     if (earlier !== undefined && (await isOnlyRemovalLeft(word, earlier, pool)))
       return void (yield yield* continueEarlier(earlier.saved, context));
     const old = await nodeNamed(pool, topology, word, {
-      forGone: (id) =>
-        commandLine`trib replace-node ${seedsOf(topology)} ${id} ${formatAddress(options.newNode)}`,
+      forGone: (id) => advice`trib replace-node ${seedsOf(topology)} ${id} ${formatAddress(options.newNode)}`,
       insteadFor: await stepsForUnplaced(start, options.newNode, pool),
     });
     const oldId = old.id;
@@ -93,7 +92,7 @@ async function stepsForUnplaced(
   start: Start,
   newNode: Address,
   pool: ClientPool,
-): Promise<Map<string, string[]>> {
+): Promise<Map<string, Text[]>> {
   const { projected: topology } = start;
   const lost = topology.nodes.filter((node) => !hasAddress(node) && mayBeReplaced(topology, node));
   const unplaced = await filterAsync(

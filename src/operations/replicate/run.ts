@@ -11,7 +11,7 @@ import type { Context } from '../../context/context.ts';
 import type { TribEvent } from '../../context/events.ts';
 import { note, unchanged, warning } from '../../context/events.ts';
 import type { ZonedOptions } from '../../context/options.ts';
-import { advice, commandLine } from '../../core/advice.ts';
+import { advice, say } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
 import { nothingLeftOf, runRequest } from '../../engine/requests/run-request.ts';
 import { type Start, successorOf, takeUpEarlier } from '../../engine/requests/take-up.ts';
@@ -64,7 +64,7 @@ export function replicate(
       (cluster) => planReplicate(cluster, node, master),
       { pool, topology },
       [master.id],
-      (_, heir) => commandLine`trib replicate ${seedsOf(topology)} ${argumentFor(node)} ${heir}`,
+      (_, heir) => advice`trib replicate ${seedsOf(topology)} ${argumentFor(node)} ${heir}`,
     );
     yield* runRequest({ ...start, plan, request }, context);
   });
@@ -88,7 +88,7 @@ async function* spread(start: Start, context: Context & ZonedOptions): AsyncGene
   });
   if (barred.length > 0 && earlier === undefined)
     yield warning(
-      `No replica replaces ${listNodes(barred)} automatically. See ${advice`trib check ${seedsOf(topology)}`}`,
+      say`No replica replaces ${listNodes(barred)} automatically. See ${advice`trib check ${seedsOf(topology)}`}`,
     );
   if (plan.steps.length === 0 && earlier === undefined)
     return yield* unchanged('replicate', 'No replica has a better master.', context.elapsedMs());
@@ -111,6 +111,9 @@ function requireSpread(after: Topology): TribEvent[] {
   throw new TribError(
     'failed',
     'The replicas are not spread yet: a node has failed or returned meanwhile, or the servers have moved a replica themselves.',
-    { reason: 'request-unmet', hint: `Run it again: ${advice`trib replicate ${seedsOf(after)} --spread`}` },
+    {
+      reason: 'request-unmet',
+      hint: say`Run it again: ${advice`trib replicate ${seedsOf(after)} --spread`}`,
+    },
   );
 }

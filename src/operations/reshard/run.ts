@@ -8,9 +8,7 @@ import { mastersOf, nameOfId, nameOfNode, type Topology } from '../../cluster/mo
 import { seedsOf } from '../../cluster/remedies/remedy.ts';
 import type { TribEvent } from '../../context/events.ts';
 import type { SeededOptions } from '../../context/options.ts';
-import { advice, commandLine } from '../../core/advice.ts';
-import type { Hint } from '../../core/hint.ts';
-import { asAlternative } from '../../core/hint.ts';
+import { type AdvisedCommand, advice, asAlternative, type Hint, say } from '../../core/advice.ts';
 import { type Planned, runRequest } from '../../engine/requests/run-request.ts';
 import { successorOf, takeUpEarlier } from '../../engine/requests/take-up.ts';
 import { surveySettled } from '../../engine/settle.ts';
@@ -74,13 +72,13 @@ function targetNamed(pool: ClientPool, topology: Topology, word: string): Promis
     if (word.trim() !== 'all') throw error;
     const seeds = seedsOf(topology);
     throw noMatch(word, [
-      `A reshard has one target. To give all slots of a master to the others: ${advice`trib drain ${seeds} NODE`}`,
-      asAlternative(`To even out the masters instead: ${advice`trib rebalance ${seeds}`}`),
+      say`A reshard has one target. To give all slots of a master to the others: ${advice`trib drain ${seeds} NODE`}`,
+      asAlternative(say`To even out the masters instead: ${advice`trib rebalance ${seeds}`}`),
     ]);
   });
 }
 
-function lineOf(asked: SlotsRequest, topology: Topology, nameOf: (id: string) => string): string {
+function lineOf(asked: SlotsRequest, topology: Topology, nameOf: (id: string) => string): AdvisedCommand {
   const which =
     'ranges' in asked
       ? ['--range', formatRanges(asked.ranges, ',')]
@@ -90,7 +88,7 @@ function lineOf(asked: SlotsRequest, topology: Topology, nameOf: (id: string) =>
           '--slots',
           String(asked.slots),
         ];
-  return commandLine`trib reshard ${seedsOf(topology)} ${which} --to ${nameOf(asked.targetId)}`;
+  return advice`trib reshard ${seedsOf(topology)} ${which} --to ${nameOf(asked.targetId)}`;
 }
 
 /**
@@ -101,7 +99,7 @@ function howToFree(replica: ClusterNode, topology: Topology): Hint {
   const [name, seed] = [nameOfNode(replica), nameOfId(topology, replica.masterId ?? '')];
   return [
     asAlternative(
-      `To make it an empty master instead, which costs its shard a replica, remove it and add it again:\n  ${advice`trib del-node ${seed} ${name}`}\n  ${advice`trib add-node ${name} ${seed}`}`,
+      say`To make it an empty master instead, which costs its shard a replica, remove it and add it again:\n  ${advice`trib del-node ${seed} ${name}`}\n  ${advice`trib add-node ${name} ${seed}`}`,
     ),
   ];
 }

@@ -8,6 +8,7 @@ import { once } from 'node:events';
 import type { RestartFlags } from '../../cli/flags/restart.ts';
 import { SavedPlans } from '../../cli/runs/saved-plans.ts';
 import type { NodeToRestart, RestartMeans } from '../../context/restart-options.ts';
+import { joinText } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
 import { passwordVariables } from '../../core/password-variables.ts';
 import { terminateGroup } from '../../core/platform/processes.ts';
@@ -57,10 +58,8 @@ async function exec(
     signal.addEventListener('abort', () => terminate(child));
     const [code, killedBy] = await once(child, 'exit', { signal });
     if (code === 0) return;
-    const lines = output.lastLines().map((line) => `\n  ${foreign(line)}`);
-    throw new Error(
-      `${code === null ? `it was ended by ${killedBy}` : `exit code ${code}`}.${lines.join('')}`,
-    );
+    const how = code === null ? `it was ended by ${killedBy}.` : `exit code ${code}.`;
+    throw new TribError('failed', joinText([how, ...output.lastLines().map(foreign)], '\n  '));
   } finally {
     output.close();
   }

@@ -12,8 +12,7 @@ import {
   refuseRisks,
   whyUnsteady,
 } from '../../cluster/checks/restart-risks.ts';
-import { partsOfCures } from '../../cluster/findings/diagnosis.ts';
-import { findProblems } from '../../cluster/findings/health.ts';
+import { curesOf } from '../../cluster/findings/diagnosis.ts';
 import {
   type ClusterNode,
   inOrder,
@@ -22,9 +21,8 @@ import {
   type Topology,
 } from '../../cluster/model/topology.ts';
 import { seedsOf } from '../../cluster/remedies/remedy.ts';
-import { advice } from '../../core/advice.ts';
+import { advice, asState, say } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
-import { asState } from '../../core/hint.ts';
 import { type PlainPlan, plainPlan, refTo, type Step } from '../../plan/plan.ts';
 
 /** Throws a TribError ("unsafe") if the cluster has a problem, or the restart has a risk that was not accepted. */
@@ -62,12 +60,12 @@ function refuseUnsteady(topology: Topology): void {
   const reason = whyUnsteady(topology);
   if (reason === undefined) return;
   const blocking = blockingFindings(topology).slice(0, 1);
-  const cures = partsOfCures(blocking, findProblems(topology));
+  const cures = curesOf(blocking);
   throw new TribError('unsafe', '*** Please fix your cluster problems before restarting nodes', {
     reason: blocking.length > 0 ? 'cluster-unhealthy' : 'cluster-unsettled',
     hint: [
       asState(`${reason}.`),
-      ...(cures.length > 0 ? cures : [`See ${advice`trib check ${seedsOf(topology)}`}.`]),
+      ...(cures.length > 0 ? cures : [say`See ${advice`trib check ${seedsOf(topology)}`}.`]),
     ],
   });
 }

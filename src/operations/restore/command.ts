@@ -67,8 +67,8 @@ export class Restore extends TribCommand {
     // Other commands begin with the address, so the error for a wrong one shows the order.
     const cluster = await clusterOf(nodes, { asks: this.mayAsk(flags) }).catch((cause: unknown) => {
       if (!(cause instanceof TribError)) throw cause;
-      throw new TribError(cause.code, cause.message, {
-        hint: [...cause.parts, usage],
+      throw new TribError(cause.code, cause.text, {
+        hint: [...cause.remedies, usage],
         cause,
       });
     });

@@ -5,13 +5,12 @@
 
 import type { ClientPool } from '../../client/pool.ts';
 import type { ClusterNode } from '../../cluster/model/topology.ts';
+import { distinctAdvice, joinText, nothingChanged, type Remedy, withFlag } from '../../core/advice.ts';
 import { ByteReader, BytesError } from '../../core/bytes.ts';
 import type { Clock } from '../../core/clock.ts';
 import { listOf } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
 import { escapeKey } from '../../core/escape.ts';
-import type { HintPart } from '../../core/hint.ts';
-import { hintText, nothingChanged, withFlag } from '../../core/hint.ts';
 import { limitsOfUnknown, moduleOfType } from '../../protocol/modules/known.ts';
 import { readModuleName } from '../../protocol/rdb/modules.ts';
 import { MODULE_VALUE } from '../../protocol/rdb/objects.ts';
@@ -27,12 +26,12 @@ import { earliestClock, type ServerClock } from '../../transfer/server-clock.ts'
 interface Obstacle {
   /** Follows "cannot be restored: ". */
   readonly reason: string;
-  readonly hint: string | HintPart;
+  readonly hint: string | Remedy;
 }
 
 /** Keys affected by an obstacle, with the names of the first ones. */
 interface Concerned {
-  readonly hint: string | HintPart;
+  readonly hint: string | Remedy;
   readonly names: string[];
   keys: number;
 }
@@ -107,12 +106,12 @@ export class Holdable {
       `  ${reason}:`,
       ...keyLines(concerned.names, concerned.keys),
     ]);
-    const hints = new Map(Array.from(this.#found.values(), ({ hint }) => [hintText(hint), hint]));
+    const hints = distinctAdvice(Array.from(this.#found.values(), ({ hint }) => hint));
     const target = this.#pool.options.standalone ? 'server' : 'cluster';
     throw new TribError(
       'unsafe',
-      [`This ${target} cannot hold ${keys} of the keys. ${nothingChanged}`, ...lines].join('\n'),
-      { reason: 'incompatible', hint: [...hints.values()] },
+      joinText([`This ${target} cannot hold ${keys} of the keys. ${nothingChanged}`, ...lines]),
+      { reason: 'incompatible', hint: hints },
     );
   }
 

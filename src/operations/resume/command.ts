@@ -2,7 +2,7 @@
 
 import { Readable } from 'node:stream';
 import { boolean } from '@oclif/core/flags';
-import { messageWithAccess } from '../../cli/access/advised-access.ts';
+import { textWithAccess } from '../../cli/access/advised-access.ts';
 import { type Access, accessOf } from '../../cli/access/connection.ts';
 import { approvesAll } from '../../cli/access/environment.ts';
 import { impliedCluster, noCluster, parseCluster } from '../../cli/access/seeds.ts';
@@ -33,10 +33,9 @@ import { writeResult } from '../../cli/views/result.ts';
 import { capital, notice, paragraph } from '../../cli/views/terminal/text.ts';
 import { unchanged } from '../../context/events.ts';
 import type { RunningJob } from '../../context/jobs/messages.ts';
-import { advice, commandLine } from '../../core/advice.ts';
+import { advice, asAlternative, asState, describeRemedy, joinText, say } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
-import { asAlternative, asState, hintText } from '../../core/hint.ts';
-import { pathOperand } from '../../core/shell-words.ts';
+import { asLines } from '../../core/render.ts';
 import { nodesInPlan } from '../../plan/assess.ts';
 import { describeBarred } from '../../plan/hold-followers.ts';
 import type { Plan } from '../../plan/plan.ts';
@@ -89,8 +88,8 @@ export class Resume extends TribCommand {
       hasOwnAccess(plan) ? accessOf(flags, ...(await clustersOf(plan))) : session;
     const all = plansIn(savedPlans, flags.forget);
     for (const file of savedPlans.unreadable())
-      session.writeError(
-        `Skipping ${file}, which this trib cannot read as a plan. For the reason: ${commandLine`trib apply ${pathOperand(file)} --dry-run`}\n`,
+      session.printError(
+        say`Skipping ${file}, which this trib cannot read as a plan. For the reason: ${advice`trib apply ${file} --dry-run`}`,
       );
     const found =
       seeds.length === 0 ? await besideTheirClusters(all, accessFor) : await ofCluster(all, seeds, session);
@@ -129,8 +128,8 @@ function closeFinished(
   const reported = done.filter(({ failed }) => failed?.losses.length);
   for (const run of reported) {
     const { text, parts } = reportOf(run, run.failed?.losses ?? []);
-    const report = messageWithAccess(`${text}\n${hintText(parts)}`.trim(), session.sides);
-    session.writeError(`${notice('warning', report, session).join('\n')}\n`);
+    const report = textWithAccess(joinText([text, ...parts.map(describeRemedy)]), session.sides);
+    session.printError(...notice('warning', report, session));
   }
   if (!flags['dry-run']) for (const run of done) savedPlans.remove(run.file);
   return reported[0];
@@ -148,7 +147,7 @@ function endAfterReport({ plan }: EarlierRun, flags: ChangeFlags, session: Sessi
 
 function headingOf(run: EarlierRun, session: Session): string {
   const text = `Unfinished: ${describeRun(run)}`;
-  return `${session.isTerminal ? paragraph(text, session).join('\n') : text}\n`;
+  return asLines(session.isTerminal ? paragraph(text, session) : [text]);
 }
 
 function plansIn(savedPlans: SavedPlans, forgets: boolean): Unfinished[] {
@@ -174,12 +173,12 @@ function forget(
   for (const { file } of found) savedPlans.forget(file);
   const deleted = found.map(({ plan }) => plan.operation);
   if (session.mode === 'human')
-    session.write(
-      `Deleted plans: ${deleted.join(', ')}${hadCopies ? ', with their copies of keys' : ''}. The cluster was not changed.\n`,
+    session.print(
+      `Deleted plans: ${deleted.join(', ')}${hadCopies ? ', with their copies of keys' : ''}. The cluster was not changed.`,
     );
   else if (session.mode === 'events')
     writeResult(session, 'resume', { changed: deleted.length > 0, deleted });
-  else session.write(`${JSON.stringify({ ok: true, changed: deleted.length > 0, deleted })}\n`);
+  else session.print(`${JSON.stringify({ ok: true, changed: deleted.length > 0, deleted })}`);
   for (const { plan, topology } of found) {
     const barred = topology && describeBarred(plan, topology);
     if (barred !== undefined) writeWarning(barred, session);
@@ -220,32 +219,32 @@ async function choose(
 
 function nothingToResume(done: readonly EarlierRun[], isNamed: boolean): TribError {
   const finished = done.map((run) => asState(`Removed a plan that is already done: ${nameOfRun(run)}.`));
-  const what = `${isNamed ? 'No unfinished plan on this machine is for that cluster' : 'All plans saved on this machine are done'}. To finish slots that another tool or machine left half moved: ${advice`trib fix HOST:PORT`}`;
+  const what = say`${isNamed ? 'No unfinished plan on this machine is for that cluster' : 'All plans saved on this machine are done'}. To finish slots that another tool or machine left half moved: ${advice`trib fix HOST:PORT`}`;
   return new TribError('usage', 'There is nothing to resume.', { hint: [...finished, what] });
 }
 
 function onlyRunning(): TribError {
   return new TribError('usage', 'There is nothing to resume.', {
-    hint: `A trib on this machine is still running a plan. To see or pause the jobs of a cluster: ${advice`trib pace HOST:PORT`}`,
+    hint: say`A trib on this machine is still running a plan. To see or pause the jobs of a cluster: ${advice`trib pace HOST:PORT`}`,
   });
 }
 
 function severalToForget(found: readonly EarlierRun[]): TribError {
-  const list = found.map((run) => `  ${run.file}\n    # ${describeRun(run)}`);
-  return new TribError('usage', [`${found.length} plans are unfinished:`, ...list].join('\n'), {
-    hint: `To drop one plan, delete its file. To delete the plans of a cluster: ${advice`trib resume HOST:PORT --forget`}`,
+  const list = found.map((run) => say`  ${run.file}\n    # ${describeRun(run)}`);
+  return new TribError('usage', joinText([`${found.length} plans are unfinished:`, ...list]), {
+    hint: say`To drop one plan, delete its file. To delete the plans of a cluster: ${advice`trib resume HOST:PORT --forget`}`,
   });
 }
 
 function severalPlans(found: readonly EarlierRun[]): TribError {
   const list = found.map(
-    (candidate) => `  ${advice`trib apply ${pathOperand(candidate.file)}`}\n    # ${describeRun(candidate)}`,
+    (candidate) => say`  ${advice`trib apply ${candidate.file}`}\n    # ${describeRun(candidate)}`,
   );
   return new TribError('usage', `${found.length} plans are unfinished. Choose one.`, {
     hint: [
       ...list.map((text, at) => (at === 0 ? text : asAlternative(text))),
       asState('These commands run the plans. To drop one plan, delete its file.'),
-      asAlternative(`To delete the plans of a cluster: ${advice`trib resume HOST:PORT --forget`}`),
+      asAlternative(say`To delete the plans of a cluster: ${advice`trib resume HOST:PORT --forget`}`),
     ],
   });
 }
@@ -264,8 +263,8 @@ function refuseAbandoned(candidate: EarlierRun, savedPlans: SavedPlans): void {
     unchanged: true,
     reason: 'plan-outdated',
     hint: [
-      `To run it anyway:\n  ${advice`trib apply ${pathOperand(file)} --yes`}`,
-      asAlternative(`To delete it:\n  ${advice`trib resume ${cluster} --forget`}`),
+      say`To run it anyway:\n  ${advice`trib apply ${file} --yes`}`,
+      asAlternative(say`To delete it:\n  ${advice`trib resume ${cluster} --forget`}`),
     ],
   });
 }

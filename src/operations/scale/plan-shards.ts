@@ -13,11 +13,10 @@ import { type LayoutNode, layOut, placementWarnings } from '../../cluster/placem
 import { nameOfPlace, placeOf } from '../../cluster/placement/master-spread.ts';
 import type { ReplicaPlace } from '../../cluster/placement/new-cluster.ts';
 import { seedsOf } from '../../cluster/remedies/remedy.ts';
-import { advice } from '../../core/advice.ts';
+import { advice, asAlternative, say } from '../../core/advice.ts';
 import { minBy, sumOf } from '../../core/collections.ts';
 import { counted } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
-import { asAlternative } from '../../core/hint.ts';
 import { roleOf } from '../add-node/plan-rest.ts';
 import { replicasIn } from '../topology/plan-roster.ts';
 
@@ -126,7 +125,7 @@ function ofOtherShard(cluster: Topology, node: ClusterNode): TribError {
     reason: 'already-member',
     node: name,
     unchanged: true,
-    hint: `Use an empty node, or remove this one first: ${advice`trib del-node ${seedsOf(cluster)} ${name}`}`,
+    hint: say`Use an empty node, or remove this one first: ${advice`trib del-node ${seedsOf(cluster)} ${name}`}`,
   });
 }
 
@@ -143,7 +142,7 @@ function noWholeShards(
     hint: [
       `Give ${replicas + 1} nodes for each shard, or another number with --replicas.`,
       asAlternative(
-        `To add only a replica: ${advice`trib add-node ${nameOfNode(first)} ${seedsOf(cluster)} --replica`}`,
+        say`To add only a replica: ${advice`trib add-node ${nameOfNode(first)} ${seedsOf(cluster)} --replica`}`,
       ),
     ],
   });

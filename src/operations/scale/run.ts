@@ -14,9 +14,8 @@ import { placerFor, requireZones, withZones, type Zones, zoneWarnings } from '..
 import { seedsOf } from '../../cluster/remedies/remedy.ts';
 import { note, type TribEvent, unchanged, warning } from '../../context/events.ts';
 import type { ZonedOptions } from '../../context/options.ts';
-import { advice, commandLine } from '../../core/advice.ts';
+import { type AdvisedCommand, advice, asAlternative, say, withFlag } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
-import { asAlternative, withFlag } from '../../core/hint.ts';
 import { quotedInput } from '../../core/secrets.ts';
 import { shortList } from '../../core/short-list.ts';
 import { runRequest } from '../../engine/requests/run-request.ts';
@@ -112,10 +111,10 @@ async function surveyAdded(
   const asking = addresses.map((address) =>
     surveyNewcomer(pool, topology, address).catch(async (error: unknown) => {
       if (!isTemporary(error) || (await atAddress(pool, topology.nodes, address)).length === 0) throw error;
-      throw new TribError(error.code, error.message, {
+      throw new TribError(error.code, error.text, {
         ...error.asCause,
         hint: [
-          `It has joined the cluster, and has failed since. See: ${advice`trib check ${seedsOf(topology)}`}`,
+          say`It has joined the cluster, and has failed since. See: ${advice`trib check ${seedsOf(topology)}`}`,
           asAlternative('To finish without it, leave it out of --add.'),
         ],
       });
@@ -181,13 +180,13 @@ async function findRemoved(pool: ClientPool, start: Start, { remove = [], ifExis
 
 /** Throws the error with which `nodeNamed` explains a word that is no member. */
 async function refuseUnknown(word: string, pool: ClientPool, topology: Topology): Promise<void> {
-  const forGone = (id: string): string => commandLine`trib del-node ${seedsOf(topology)} ${id}`;
+  const forGone = (id: string): AdvisedCommand => advice`trib del-node ${seedsOf(topology)} ${id}`;
   await nodeNamed(pool, topology, word, { forGone }).catch((error: unknown) => {
     if (!(error instanceof TribError)) throw error;
     const ifLeft = withFlag('If it may have left already, add --if-exists.', '--if-exists');
-    throw new TribError(error.code, error.message, {
+    throw new TribError(error.code, error.text, {
       cause: error,
-      hint: [...error.parts, asAlternative(ifLeft)],
+      hint: [...error.remedies, asAlternative(ifLeft)],
     });
   });
 }

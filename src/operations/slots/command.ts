@@ -36,7 +36,7 @@ export class Slots extends TribCommand {
     if (!flags.heat) return showReport(report, session);
 
     const { measure = 5 } = flags;
-    if (session.isTerminal) session.writeError(`Measuring the load of each slot for ${measure} s...\n`);
+    if (session.isTerminal) session.printError(`Measuring the load of each slot for ${measure} s...`);
     const heat = await slotHeat(session.connection, measure * 1000);
     if (session.mode === 'human') session.write(lines(heatLines(heat, session.paint)));
     else writeResult(session, 'survey', heatData(heat), 'load-measured');

@@ -2,15 +2,18 @@
 
 import { resolve } from 'node:path';
 import { string } from '@oclif/core/flags';
-import { withAccess } from '../../cli/access/advised-access.ts';
+import { readerOf } from '../../cli/access/advised-access.ts';
 import { passwordFlags } from '../../cli/access/connection.ts';
 import { BareCommand } from '../../cli/base-command.ts';
 import { outputFlags } from '../../cli/flags/shared.ts';
 import { settingsOfLocal } from '../../cli/profiles/local.ts';
 import { writeResult } from '../../cli/views/result.ts';
+import type { Finding } from '../../cluster/findings/finding.ts';
+import { adaptedFor } from '../../context/shown-events.ts';
 import { exitCodes } from '../../core/errors.ts';
 import { defaultDir } from '../../local/state.ts';
 import { status } from '../../local/status.ts';
+import type { GroupFinding } from '../../sentinel/finding.ts';
 import { statusData, statusText } from '../up/lines.ts';
 
 export class Status extends BareCommand {
@@ -34,12 +37,13 @@ export class Status extends BareCommand {
     const dir = flags.dir === undefined ? defaultDir() : resolve(flags.dir);
     const checked = await status(dir, session.connection.credentials);
     const settings = { ...session.sides.cluster.settings, ...settingsOfLocal(dir, checked.cluster) };
-    const sides = { cluster: { ...session.sides.cluster, settings } };
-    const found = {
-      ...withAccess(checked, sides),
-      ...(checked.checkedGroup && { checkedGroup: withAccess(checked.checkedGroup, sides) }),
-    };
-    if (session.mode === 'human') session.write(await statusText(dir, found, session));
+    const reader = readerOf({ cluster: { ...session.sides.cluster, settings } });
+    const adapted = <T extends Finding | GroupFinding>(all: readonly T[]) =>
+      all.map((one) => adaptedFor(reader, one));
+    const { findings, checkedGroup: ofGroup } = checked;
+    const checkedGroup = ofGroup && { ...ofGroup, findings: adapted(ofGroup.findings) };
+    const found = { ...checked, findings: adapted(findings), ...(checkedGroup && { checkedGroup }) };
+    if (session.mode === 'human') session.print(await statusText(dir, found, session));
     else writeResult(session, 'status', statusData(dir, found));
     process.exitCode = found.ok ? exitCodes.ok : exitCodes.failed;
   }

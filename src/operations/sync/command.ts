@@ -2,7 +2,7 @@
 
 import { resolve } from 'node:path';
 import { boolean, string } from '@oclif/core/flags';
-import { commandWithAccess } from '../../cli/access/advised-access.ts';
+import { lineWithAccess } from '../../cli/access/advised-access.ts';
 import { clusterOf, databaseNamedBy, namesDatabaseZero, noCluster } from '../../cli/access/seeds.ts';
 import { TribCommand } from '../../cli/base-command.ts';
 import { withWorkingLine } from '../../cli/endings/other-database.ts';
@@ -20,7 +20,7 @@ import {
   warnOfStrayPattern,
 } from '../../cli/usage/stray-words.ts';
 import { type TribEvent, warning } from '../../context/events.ts';
-import { commandLine } from '../../core/advice.ts';
+import { advice } from '../../core/advice.ts';
 import { targetDatabase } from '../../transfer/live/slash-zero.ts';
 import { output } from './lines.ts';
 import { releaseSource, sync } from './run.ts';
@@ -139,5 +139,5 @@ function releaseCommand(
     ...(fromMaster === undefined ? [] : ['--from-master', fromMaster]),
     ...(stateDir === undefined ? [] : ['--state-dir', stateDir]),
   ];
-  return commandWithAccess(commandLine`trib sync --from HOST:PORT ${flags} --release`, sides);
+  return lineWithAccess(advice`trib sync --from HOST:PORT ${flags} --release`, sides);
 }

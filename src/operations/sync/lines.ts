@@ -5,6 +5,7 @@ import { marked } from '../../cli/views/marks.ts';
 import type { EventLines, EventOf, Output } from '../../cli/views/output.ts';
 import { syncText } from '../../cli/views/progress-text.ts';
 import type { TribEvent } from '../../context/events.ts';
+import type { Text } from '../../core/advice.ts';
 import { counted } from '../../core/counted.ts';
 import { SOURCE_PASSWORD } from '../../core/password-variables.ts';
 import { stepsOf } from '../../plan/steps/kinds.ts';
@@ -55,9 +56,9 @@ function progress(): (event: TribEvent) => string {
   };
 }
 
-function resultLines(result: EventOf<'synced'>, session: Session): string[] {
+function resultLines(result: EventOf<'synced'>, session: Session): Text[] {
   const { written, deleted, unfollowed, cutover } = result;
-  const ok = (text: string): string => marked('done', text, session);
+  const ok = (text: string): Text => marked('done', text, session);
   const counts = `${counted(written, 'key')} copied, ${deleted} deleted`;
   if (unfollowed) return [ok(`The scan of the source has ended: ${counts}.`)];
   if (cutover === null) return [ok(`The target has caught up: ${counts}.`)];

@@ -4,8 +4,8 @@ import { whyNoStream } from '../../client/replication-link.ts';
 import type { Context } from '../../context/context.ts';
 import { note, warning } from '../../context/events.ts';
 import type { TargetOptions } from '../../context/options.ts';
+import { asAlternative, say, withFlag } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
-import { asAlternative, withFlag } from '../../core/hint.ts';
 import { type Selection, savedSelection } from '../../core/selection.ts';
 import { defaultCutoverTimeoutMs, type SyncKeys } from '../../plan/steps/sync-keys.ts';
 import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
@@ -133,8 +133,7 @@ async function planStep(options: SyncOptions, masters: SyncKeys['masters'], ends
 /** Throws a TribError if the source does not offer what `until` needs. */
 async function hasStream(until: SyncKeys['until'], { source }: Ends): Promise<boolean> {
   const hint = 'Stop the applications that write to the source, then use --once.';
-  const aclHint =
-    "Add to the ACL rules of the source's user: +sync +psync +replconf\nIf you cannot, stop the applications that write to the source, then use --once.";
+  const aclHint = say`Add to the ACL rules of the source's user: +sync +psync +replconf\nIf you cannot, stop the applications that write to the source, then use --once.`;
   for (const shard of source.shards) {
     const { address, info } = shard;
     const name = formatAddress(address);

@@ -4,6 +4,7 @@ import { slotHolders, type Topology } from '../../cluster/model/topology.ts';
 import type { Context } from '../../context/context.ts';
 import { finishedWithoutMoves, type TribEvent, warning } from '../../context/events.ts';
 import type { OperationOptions } from '../../context/options.ts';
+import { joinText } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
 import { expectSystemError } from '../../core/expected-errors.ts';
 import { reasonOf } from '../../core/file-errors.ts';
@@ -86,7 +87,7 @@ export function releaseSource(options: ReleaseOptions): AsyncGenerator<TribEvent
     if (failures.length > 0)
       throw new TribError(
         'failed',
-        ['These nodes of the source may still refuse writes:', ...failures].join('\n  '),
+        joinText(['These nodes of the source may still refuse writes:', ...failures], '\n  '),
         {
           changed: nodes > 0,
           hint: 'All others accept writes. Run the command again when these nodes allow it.',

@@ -5,6 +5,7 @@ import { marked } from '../../cli/views/marks.ts';
 import type { EventOf, Output } from '../../cli/views/output.ts';
 import { movedText } from '../../cli/views/plan-lines.ts';
 import { notice, paragraph } from '../../cli/views/terminal/text.ts';
+import type { Text } from '../../core/advice.ts';
 import type { DifferenceKind } from '../../plan/reports.ts';
 import { output as create, preview } from '../create/lines.ts';
 
@@ -50,7 +51,7 @@ function linesOf(event: EventOf<'compared'>): string[] {
   return ['>>> The cluster differs from the topology file:', ...lines, ...notes];
 }
 
-function terminalLines(event: EventOf<'compared'>, session: Session): string[] {
+function terminalLines(event: EventOf<'compared'>, session: Session): Text[] {
   const { paint } = session;
   const notes = event.notes.flatMap((text) => notice('note', text, session));
   if (event.differences.length === 0)

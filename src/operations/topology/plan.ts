@@ -2,7 +2,7 @@
 
 import { answeringNodes, nodeById, type Topology } from '../../cluster/model/topology.ts';
 import { isAt, type Layout } from '../../cluster/placement/layout.ts';
-import { advice } from '../../core/advice.ts';
+import { advice, say } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
 import { type MoveOptions, type PlainPlan, plainPlan, refTo } from '../../plan/plan.ts';
 import { stepsOf } from '../../plan/steps/kinds.ts';
@@ -73,7 +73,7 @@ function refuseUnreachableNodes({ nodes }: Layout, roster: Roster): void {
   if (away.length === 0) return;
   const names = away.map(({ address }) => formatAddress(address)).join(', ');
   throw new TribError('connect', `These nodes of the topology file are unreachable: ${names}.`, {
-    hint: `Start them, or remove them from the file. Before you start a master, see ${advice`trib check`}: if it returns without its data, it empties its replicas.`,
+    hint: say`Start them, or remove them from the file. Before you start a master, see ${advice`trib check`}: if it returns without its data, it empties its replicas.`,
   });
 }
 

@@ -11,8 +11,8 @@ import type { Context } from '../../context/context.ts';
 import type { Finished } from '../../context/events.ts';
 import { finishedWithoutMoves, note, type TribEvent, warning } from '../../context/events.ts';
 import type { OperationOptions } from '../../context/options.ts';
+import { joinText, orWithFlag } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
-import { orWithFlag } from '../../core/hint.ts';
 import { runRequest, runWithEarlier } from '../../engine/requests/run-request.ts';
 import type { Start } from '../../engine/requests/take-up.ts';
 import { hasMovedPart, takeUpEarlier } from '../../engine/requests/take-up.ts';
@@ -184,7 +184,7 @@ function surveyAfresh(context: Context, layout: Layout): Promise<Found> {
 
 function cannotSave({ steps }: Plan): TribError {
   const reasons = stepsOf(steps, 'reset').map(({ node }) => needsNewId(node));
-  return new TribError('unsafe', reasons.join('\n'), {
+  return new TribError('unsafe', joinText(reasons), {
     hint: 'No plan was saved. To see the changes first, use --dry-run without --plan.',
   });
 }

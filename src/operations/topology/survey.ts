@@ -10,7 +10,7 @@ import { isSettled } from '../../cluster/model/merge.ts';
 import type { NodeView } from '../../cluster/model/topology.ts';
 import type { Layout } from '../../cluster/placement/layout.ts';
 import type { Context } from '../../context/context.ts';
-import { advice } from '../../core/advice.ts';
+import { advice, say } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
 import { surveySettled } from '../../engine/settle.ts';
 import { refuseSameIds } from '../../plan/same-ids.ts';
@@ -80,7 +80,7 @@ function refuseSeveral(serving: readonly (readonly NodeView[])[]): void {
     'unsafe',
     `The nodes of the topology file belong to different clusters, such as ${a} and ${b}.`,
     {
-      hint: `trib cannot merge clusters. Remove the nodes of one from the file. To finish an interrupted trib create, use ${advice`trib resume`}.`,
+      hint: say`trib cannot merge clusters. Remove the nodes of one from the file. To finish an interrupted trib create, use ${advice`trib resume`}.`,
     },
   );
 }

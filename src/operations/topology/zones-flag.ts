@@ -5,6 +5,7 @@ import { nameOfFile } from '../../cli/files/named-file.ts';
 import type { Session } from '../../cli/session.ts';
 import { writeWarning } from '../../cli/views/marks.ts';
 import type { Zones } from '../../cluster/model/zones.ts';
+import { say } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
 
 export const zonesFlags = {
@@ -40,8 +41,8 @@ export async function withZonesFile(
     if (!(error instanceof TribError) || flags.zones !== undefined) throw error;
     const zones = `the zones of @${profile?.name}`;
     if (choosesNodes)
-      throw new TribError('usage', `This command needs ${zones}: ${error.message}`, error.asCause);
-    writeWarning(`Continuing without ${zones}: ${error.message}`, session);
+      throw new TribError('usage', say`This command needs ${zones}: ${error.text}`, error.asCause);
+    writeWarning(say`Continuing without ${zones}: ${error.text}`, session);
     return session;
   }
 }

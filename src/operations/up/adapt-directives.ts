@@ -1,6 +1,7 @@
 /** Adapts directives that were written for one server to nodes that share a machine, and refuses those that would break them. */
 
 import { basename, resolve } from 'node:path';
+import { joinText } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
 import type { Directive, Directives } from '../../local/directives.ts';
 import { lastValue } from '../../local/directives.ts';
@@ -69,7 +70,7 @@ export function adaptDirectives(given: readonly GivenDirective[], purpose: Purpo
     const remedy = remedyFor(directive, purpose);
     return remedy === undefined ? [] : `${place}: ${directive[0]} is refused; ${remedy}.`;
   });
-  if (refusals.length > 0) throw new TribError('usage', refusals.join('\n'));
+  if (refusals.length > 0) throw new TribError('usage', joinText(refusals));
   if ((passwordIn(used) ?? purpose.password) !== purpose.password)
     throw new TribError('usage', 'requirepass differs from the given password. Give only one of them.');
   const all = used.map(({ directive, isInFile }) =>

@@ -139,7 +139,7 @@ export class Up extends BareCommand {
     });
     if (credentials === undefined) refuseProtected({ bind, announce }, adapted.directives);
     if (adapted.note !== undefined && !session.isQuiet)
-      session.writeError(`${marked('note', adapted.note, session)}\n`);
+      session.printError(marked('note', adapted.note, session));
     for (const text of adapted.warnings) writeWarning(text, session);
     await startAndShow(session, {
       ...(await withUsers(adapted.directives, credentials)),

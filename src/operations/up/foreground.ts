@@ -9,7 +9,7 @@ import type { Output } from '../../cli/views/output.ts';
 import { writeResult } from '../../cli/views/result.ts';
 import { viewFor } from '../../cli/views/view.ts';
 import type { Topology } from '../../cluster/model/topology.ts';
-import { commandLine } from '../../core/advice.ts';
+import { advice } from '../../core/advice.ts';
 import { systemClock } from '../../core/clock.ts';
 import { counted } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
@@ -73,11 +73,11 @@ export async function startAndShow(session: Session, flags: UpSettings): Promise
     const made = await withLock(dir, startOrContinue, signal);
     const tookMs = systemClock.monotonicMs() - startMs;
     const stop = made.detach
-      ? commandLine`trib down ${flags.dir === undefined && !process.env['TRIB_DIR'] ? [] : ['--dir', dir]}`
+      ? advice`trib down ${flags.dir === undefined && !process.env['TRIB_DIR'] ? [] : ['--dir', dir]}`
       : 'Ctrl-C';
     const { cluster, topology, group } = made;
     const summary = { dir, cluster, topology, group, tookMs, down: stop };
-    if (session.mode === 'human') session.write(await upText(summary, session));
+    if (session.mode === 'human') session.print(await upText(summary, session));
     else
       writeResult(session, 'up', {
         ok: true,
@@ -89,7 +89,7 @@ export async function startAndShow(session: Session, flags: UpSettings): Promise
   } catch (error) {
     // A signal during the start: the nodes are stopped already.
     if (!(error instanceof TribError) || error.code !== 'interrupted') throw error;
-    session.writeError(`${error.message}\n`);
+    session.printError(error.text);
     process.exitCode = exitCodeAfter(signal);
   } finally {
     stopListening();
@@ -112,7 +112,7 @@ async function start(
 ): Promise<Up & Pick<UpSummary, 'topology' | 'group'>> {
   if (session.mode === 'human' && !session.isQuiet) {
     const line = headline(request);
-    session.write(`${session.paint('bold', session.isTerminal ? line : `>>> ${line}`)}\n`);
+    session.print(session.paint('bold', session.isTerminal ? line : `>>> ${line}`));
   }
   const view = session.mode === 'json' ? undefined : await viewFor(session, output);
   let topology: Topology = { seed: { host: '127.0.0.1', port: request.firstPort }, nodes: [] };
@@ -126,7 +126,7 @@ async function start(
       if (value.type === 'group-checked') group = value.group;
       view?.show(value);
       if (value.type === 'note' && value.severity === 'warning' && view === undefined)
-        session.writeError(`${value.message}\n`);
+        session.printError(value.message);
     }
   } finally {
     view?.pause();
@@ -193,13 +193,13 @@ async function runUntilSignal(
       const how = ended();
       if (how === undefined || reported.has(port)) continue;
       reported.add(port);
-      session.writeError(`The node on port ${port} has exited (${how}).\n`);
+      session.printError(`The node on port ${port} has exited (${how}).`);
     }
   });
   if (!signal.aborted) await once(signal, 'abort');
   watch.cancel();
   const ended = await down(dir);
-  if (session.mode === 'human') session.write(downText(dir, ended));
+  if (session.mode === 'human') session.print(downText(dir, ended));
   process.exitCode = exitCodeAfter(signal);
 }
 

@@ -1,7 +1,8 @@
 /** Merges the directives that are given for an existing cluster into those that it has saved. */
+
 import { basename } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
-import { advice } from '../../core/advice.ts';
+import { advice, say } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
 import { shortList } from '../../core/short-list.ts';
 import type { Directive, Directives } from '../../local/directives.ts';
@@ -96,7 +97,7 @@ function cannotChange(dir: string, { kept, masterName }: LocalCluster, changed: 
   return new TribError('usage', `The directives differ from those of the cluster in ${dir}: ${names}.`, {
     hint:
       kept !== undefined && masterName === undefined
-        ? `It takes them when all its nodes start, so stop it first: ${advice`trib down --dir ${dir}`}`
+        ? say`It takes them when all its nodes start, so stop it first: ${advice`trib down --dir ${dir}`}`
         : 'Omit --set, --config and --compatibility to go on with that cluster, or choose another --dir for a new one. trib config set changes a setting until the next start.',
   });
 }

@@ -8,8 +8,10 @@ import { groupCheckLines, groupTable } from '../../cli/views/group/lines.ts';
 import { marked } from '../../cli/views/marks.ts';
 import { nodeTable } from '../../cli/views/node-table.ts';
 import { type Table, tableLines } from '../../cli/views/table.ts';
-import { commandLine } from '../../core/advice.ts';
+import { shownFinding } from '../../context/shown-events.ts';
+import { advice, joinText, say, type Text } from '../../core/advice.ts';
 import { counted } from '../../core/counted.ts';
+import { plainText } from '../../core/render.ts';
 import type { Down } from '../../local/down.ts';
 import {
   addressOf,
@@ -54,19 +56,19 @@ function allRunning(dir: string, { nodes }: LocalCluster): string {
   return `${nodes.length === 1 ? 'The node is' : `All ${nodes.length} nodes are`} running, in ${dir}.`;
 }
 
-export async function upText(summary: UpSummary, session: Session): Promise<string> {
+export async function upText(summary: UpSummary, session: Session): Promise<Text> {
   if (session.isQuiet) {
     const { dir, cluster } = summary;
     const ready = `${counted(cluster.nodes.length, 'node')} ${isOrAre(cluster)} ready in ${dir}: ${addressesOf(cluster.nodes).join(',')}`;
-    return `${marked('done', ready, session)}\n`;
+    return marked('done', ready, session);
   }
   const lines = session.isTerminal
     ? (await import('./terminal.ts')).upLines(summary, session)
     : upLines(summary);
-  return `${lines.join('\n')}\n`;
+  return joinText(lines);
 }
 
-function upLines({ dir, cluster, topology, group, tookMs, down }: UpSummary): string[] {
+function upLines({ dir, cluster, topology, group, tookMs, down }: UpSummary): Text[] {
   const access = accessWords(dir, cluster);
   const { address, cliWords } = entryOf(cluster);
   const ready = (what: string): string =>
@@ -79,8 +81,8 @@ function upLines({ dir, cluster, topology, group, tookMs, down }: UpSummary): st
         `${counted(serversIn(cluster.nodes).length, 'server')} and ${counted(sentinels.length, 'Sentinel')}`,
       ),
       `To connect: ask the Sentinels for ${cluster.masterName}: ${addressesOf(sentinels).join(', ')}`,
-      `To check:   ${commandLine`trib check ${address} ${access}`}`,
-      `To stop:    ${down}`,
+      say`To check:   ${advice`trib check ${address} ${access}`}`,
+      `To stop:    ${plainText(down)}`,
     ];
   }
   const masters = topology.nodes.filter(({ role }) => role === 'master').length;
@@ -89,21 +91,21 @@ function upLines({ dir, cluster, topology, group, tookMs, down }: UpSummary): st
   return [
     ...withPids(nodeTable(topology), cluster),
     ready(`${counted(masters, 'master')}${replicas > 0 ? ` and ${counted(replicas, 'replica')}` : ''}`),
-    `To connect: ${commandLine`redis-cli -c ${cliWords} ${access}`}`,
+    say`To connect: ${advice`redis-cli -c ${cliWords} ${access}`}`,
     ...(plain.length === 0 ? [] : [`No TLS:     ${plain.join(',')}`]),
-    ...(access.length === 0 ? [] : [`To check:   ${commandLine`trib check ${address} ${access}`}`]),
-    `To stop:    ${down}`,
+    ...(access.length === 0 ? [] : [say`To check:   ${advice`trib check ${address} ${access}`}`]),
+    `To stop:    ${plainText(down)}`,
   ];
 }
 
-export function downText(dir: string, down: Down | undefined): string {
-  if (down === undefined) return `There is no cluster in ${dir}.\n`;
+export function downText(dir: string, down: Down | undefined): Text {
+  if (down === undefined) return `There is no cluster in ${dir}.`;
   const { nodes, stopped, kept } = down;
   const before = nodes === stopped ? '' : ` (${nodes - stopped} of ${nodes} had already exited)`;
   const left = kept
-    ? `the data is kept. To restart them: ${commandLine`trib up --dir ${dir}`}`
+    ? say`the data is kept. To restart them: ${advice`trib up --dir ${dir}`}`
     : `the cluster in ${dir} was deleted.`;
-  return `Stopped ${counted(stopped, 'node')}${before}; ${left}\n`;
+  return say`Stopped ${counted(stopped, 'node')}${before}; ${left}`;
 }
 
 function withPids({ head, rows }: Table, { nodes }: LocalCluster): string[] {
@@ -111,14 +113,14 @@ function withPids({ head, rows }: Table, { nodes }: LocalCluster): string[] {
   return tableLines({ head: [...head, 'pid'], rows: rows.map((row) => [...row, pidOf(row)]) });
 }
 
-export async function statusText(dir: string, status: Status, session: Session): Promise<string> {
-  if (session.isQuiet && status.ok) return `${marked('done', allRunning(dir, status.cluster), session)}\n`;
+export async function statusText(dir: string, status: Status, session: Session): Promise<Text> {
+  if (session.isQuiet && status.ok) return marked('done', allRunning(dir, status.cluster), session);
   if (session.isTerminal) {
     const { statusLines } = await import('./terminal.ts');
-    return `${statusLines(dir, status, session).join('\n')}\n`;
+    return joinText(statusLines(dir, status, session));
   }
   const { cluster, topology, ended, findings, checkedGroup } = status;
-  const lines: string[] = [];
+  const lines: Text[] = [];
   if (topology !== undefined)
     lines.push(...withPids(nodeTable(topology), cluster), ...checkLines(topology, findings));
   if (checkedGroup !== undefined) {
@@ -127,7 +129,7 @@ export async function statusText(dir: string, status: Status, session: Session):
   }
   for (const node of ended) lines.push(`[ERR] ${endedText(node)}`);
   if (status.ok) lines.push(`[OK] ${allRunning(dir, cluster)}`);
-  return lines.map((line) => `${line}\n`).join('');
+  return joinText(lines);
 }
 
 export function statusData(dir: string, status: Status): Record<string, unknown> {
@@ -141,9 +143,9 @@ export function statusData(dir: string, status: Status): Record<string, unknown>
       running: status.running.some((node) => node.port === port),
     })),
     nodes: topology === undefined ? [] : topologyData(topology),
-    findings,
+    findings: findings.map(shownFinding),
     ...(checkedGroup === undefined
       ? {}
-      : { ...groupData(checkedGroup.group), findings: checkedGroup.findings }),
+      : { ...groupData(checkedGroup.group), findings: checkedGroup.findings.map(shownFinding) }),
   };
 }

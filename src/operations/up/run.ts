@@ -5,10 +5,9 @@
 
 import { join } from 'node:path';
 import { type Finished, note, type TribEvent } from '../../context/events.ts';
-import { advice } from '../../core/advice.ts';
+import { advice, asAlternative, say, withFlag } from '../../core/advice.ts';
 import { systemClock } from '../../core/clock.ts';
 import { TribError } from '../../core/errors.ts';
-import { asAlternative, withFlag } from '../../core/hint.ts';
 import { systemRandom } from '../../core/random.ts';
 import { savedDirectives } from '../../local/directives.ts';
 import { removeCluster } from '../../local/down.ts';
@@ -97,8 +96,8 @@ function afterRemoval(cause: TribError, denial: string | undefined): TribError {
   const why =
     denial === undefined
       ? ''
-      : ` A master has refused its replica: ${denial}\nThe user of the replicas needs its password, and +psync +replconf +ping.`;
-  return new TribError('timeout', cause.message, { hint: `The nodes were removed.${why}`, cause });
+      : say` A master has refused its replica: ${denial}\nThe user of the replicas needs its password, and +psync +replconf +ping.`;
+  return new TribError('timeout', cause.text, { hint: say`The nodes were removed.${why}`, cause });
 }
 
 function firstState(request: UpRequest): LocalCluster {
@@ -200,9 +199,8 @@ function endedCluster(dir: string): LocalCluster | undefined {
     {
       hint: [
         {
-          text: `${cluster.kept ? 'Stop' : 'Remove'} it with: ${advice`trib down --dir ${dir}`}${running ? '; or use another --dir.' : ''}`,
-          role: 'step',
-          givesUpData: cluster.kept === undefined,
+          text: say`${cluster.kept ? 'Stop' : 'Remove'} it with: ${advice`trib down --dir ${dir}`}${running ? '; or use another --dir.' : ''}`,
+          ...(cluster.kept === undefined && { discards: 'its keys' }),
         },
         asAlternative(withFlag('To go on with that cluster, add --if-not-exists.', '--if-not-exists')),
       ],

@@ -17,7 +17,7 @@ import {
 import { type Context, defaultJoinTimeoutMs, stillWaiting } from '../../context/context.ts';
 import { note, type TribEvent, warning } from '../../context/events.ts';
 import type { OperationOptions } from '../../context/options.ts';
-import { advice } from '../../core/advice.ts';
+import { advice, say } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
 import { poll } from '../../core/poll.ts';
 import { withContext } from '../../engine/with-context.ts';
@@ -58,7 +58,7 @@ export function replaceEndedMasters(
       },
       giveUp: ({ reason }) =>
         new TribError('timeout', `No server was restarted: ${reason}, which would return empty.`, {
-          hint: `To see why, use ${advice`trib status`}.`,
+          hint: say`To see why, use ${advice`trib status`}.`,
         }),
     });
     for (const master of masters) yield lossWarning(nameOfNode(master));

@@ -1,5 +1,7 @@
 /** What pipes and terminals both show about a local cluster. */
+
 import type { Topology } from '../../cluster/model/topology.ts';
+import type { Text } from '../../core/advice.ts';
 import { lastValue } from '../../local/directives.ts';
 import { LOOPBACK } from '../../local/listening.ts';
 import type { LocalCluster, LocalNode } from '../../local/state.ts';
@@ -16,7 +18,7 @@ export interface UpSummary {
   readonly group: Group | undefined;
   readonly tookMs: number;
   /** How to stop the cluster: a command line or Ctrl-C. */
-  readonly down: string;
+  readonly down: Text;
 }
 
 /** Flags that redis-cli and trib need to connect. */

@@ -5,8 +5,9 @@ import { groupCheckLines, groupColumns } from '../../cli/views/terminal/group.ts
 import { checkLines } from '../../cli/views/terminal/health.ts';
 import { nodeLines } from '../../cli/views/terminal/nodes.ts';
 import { duration, notice } from '../../cli/views/terminal/text.ts';
-import { commandLine } from '../../core/advice.ts';
+import { advice, type Text } from '../../core/advice.ts';
 import { counted } from '../../core/counted.ts';
+import { plainText } from '../../core/render.ts';
 import type { Status } from '../../local/status.ts';
 import { accessWords, endedText, entryOf, pidAt, plainAddressesOf, type UpSummary } from './summary.ts';
 
@@ -17,17 +18,17 @@ export function upLines(
   const access = accessWords(dir, cluster);
   const pidOf = (address: string): string => pidAt(address, cluster.nodes);
   const { address, cliWords } = entryOf(cluster);
-  const hints = [
+  const hints: [name: string, what: Text][] = [
     group === undefined
-      ? ['connect', commandLine`redis-cli -c ${cliWords} ${access}`]
+      ? ['connect', advice`redis-cli -c ${cliWords} ${access}`]
       : [
           'ask',
-          commandLine`redis-cli ${cliWords} ${access} sentinel get-master-addr-by-name ${cluster.masterName ?? ''}`,
+          advice`redis-cli ${cliWords} ${access} sentinel get-master-addr-by-name ${cluster.masterName ?? ''}`,
         ],
     ...plainAddressesOf(cluster)
       .slice(0, 1)
-      .map((plain) => ['no TLS', plain]),
-    ['check', commandLine`trib check ${address} ${access}`],
+      .map((plain): [string, string] => ['no TLS', plain]),
+    ['check', advice`trib check ${address} ${access}`],
     ['stop', down],
   ];
   const what = group === undefined ? 'The cluster' : 'The master with its Sentinels';
@@ -36,11 +37,11 @@ export function upLines(
     '',
     ...notice('done', `${what} is ready after ${duration(tookMs)}, in ${dir}`, session),
     '',
-    ...hints.map(([name = '', command = '']) => `  ${name.padEnd(9)}${session.paint('cyan', command)}`),
+    ...hints.map(([name, what]) => `  ${name.padEnd(9)}${session.paint('cyan', plainText(what))}`),
   ];
 }
 
-export function statusLines(dir: string, status: Status, session: Session): string[] {
+export function statusLines(dir: string, status: Status, session: Session): Text[] {
   const { cluster, topology, findings, checkedGroup, ended, ok } = status;
   const pidOf = (address: string): string => pidAt(address, cluster.nodes);
   return [

@@ -6,12 +6,13 @@ import {
   type ModuleHost,
   warningOfGap,
 } from '../../cluster/checks/search-indexes.ts';
+import type { Text } from '../../core/advice.ts';
 import { askIndexGaps, askModuleHost } from '../../survey/search-indexes.ts';
 import type { Ends } from '../../sync/ends.ts';
 import type { DataSet } from '../../transfer/live/data-set.ts';
 
 /** Returns warnings. Throws a TribError. */
-export async function compareIndexes({ source, target }: Ends): Promise<string[]> {
+export async function compareIndexes({ source, target }: Ends): Promise<Text[]> {
   const sources = await hostsOf(source);
   const masters = indexesOn(sources).length === 0 ? [] : await hostsOf(target);
   const gaps = await askIndexGaps(sources, masters, (host) => source.pool.at(host));

@@ -3,6 +3,7 @@
 import type { Session } from '../../cli/session.ts';
 import { marked } from '../../cli/views/marks.ts';
 import type { EventOf, Output } from '../../cli/views/output.ts';
+import type { Text } from '../../core/advice.ts';
 import { counted } from '../../core/counted.ts';
 import { shortList } from '../../core/short-list.ts';
 import type { ComparedWith, DataDifference } from '../../plan/reports.ts';
@@ -31,7 +32,7 @@ export const output: Output = {
   terminal: { on: { verified: resultLines } },
 };
 
-function resultLines(event: EventOf<'verified'>, session: Session): string[] {
+function resultLines(event: EventOf<'verified'>, session: Session): Text[] {
   const { keys, differenceCount, differences, changingCount, changing, expiredKeys } = event;
   const undecided = `${counted(changingCount, 'key')} kept changing on both sides, and can be compared only while writes are stopped:`;
   const lines = changingCount === 0 ? [] : [marked('error', undecided, session), ...keyLines(changing)];

@@ -11,6 +11,7 @@ import { memoryOf } from '../../cluster/settings/memory.ts';
 import type { Context } from '../../context/context.ts';
 import { finishedWithoutMoves, type TribEvent, warning } from '../../context/events.ts';
 import type { TargetOptions } from '../../context/options.ts';
+import type { Text } from '../../core/advice.ts';
 import { sumOf } from '../../core/collections.ts';
 import { Interrupted } from '../../core/errors.ts';
 import { poll } from '../../core/poll.ts';
@@ -210,7 +211,7 @@ async function withBackup(
   }
 }
 
-function warnOf(messages: readonly string[], { emit }: Context): void {
+function warnOf(messages: readonly Text[], { emit }: Context): void {
   for (const message of messages) emit(warning(message));
 }
 

@@ -22,10 +22,8 @@ import { DataWait } from '../../context/data-wait/wait.ts';
 import { type Worker, workersIn } from '../../context/data-wait/workers.ts';
 import { finishedWithoutMoves, type TribEvent } from '../../context/events.ts';
 import type { OperationOptions, SeededOptions } from '../../context/options.ts';
-import { advice } from '../../core/advice.ts';
+import { advice, type Hint, say, withFlag } from '../../core/advice.ts';
 import { Interrupted } from '../../core/errors.ts';
-import type { Hint } from '../../core/hint.ts';
-import { withFlag } from '../../core/hint.ts';
 import { growing, poll } from '../../core/poll.ts';
 import { withContext } from '../../engine/with-context.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
@@ -108,7 +106,7 @@ function adviceAfter(
   { seeds, for: wanted }: Pick<WaitOptions, 'seeds' | 'for'>,
 ): Hint {
   const ways = topology === undefined ? [] : explainTrouble(topology, findProblems(topology));
-  if (ways.some(({ role }) => role !== 'state')) return ways;
+  if (ways.some(({ isState }) => !isState)) return ways;
   if (ways.length === 0 && topology && wanted.includes('listed') && lacksOnlyListing(topology, missing))
     return withFlag(
       'A replica is listed once it has received data, and an idle master sends its first ping after about 10 s. To wait longer, raise --timeout.',
@@ -117,7 +115,7 @@ function adviceAfter(
   const aim = isUnreached
     ? 'Make sure that a node runs at this address, then check the cluster'
     : 'See why, and what to do';
-  return `${aim}: ${advice`trib check ${seeds.map(formatAddress).join(',')}`}`;
+  return say`${aim}: ${advice`trib check ${seeds.map(formatAddress).join(',')}`}`;
 }
 
 /**

@@ -1,11 +1,12 @@
 /** `trib watch`: shows a live view of a cluster. */
 
 import { boolean } from '@oclif/core/flags';
-import { withAccess } from '../../cli/access/advised-access.ts';
+import { readerOf } from '../../cli/access/advised-access.ts';
 import { TribCommand } from '../../cli/base-command.ts';
 import { localFlags, seconds, volumeFlags } from '../../cli/flags/shared.ts';
 import { onSignals } from '../../cli/process/interrupts.ts';
 import type { Session } from '../../cli/session.ts';
+import { adaptedFor } from '../../context/shown-events.ts';
 import { exitCodes } from '../../core/errors.ts';
 import { draw } from './draw.ts';
 import { eventLine, stateLine } from './json-line.ts';
@@ -65,14 +66,15 @@ export class Watch extends TribCommand {
 }
 
 async function* withAdvice(states: AsyncIterable<WatchState>, { sides }: Session): AsyncIterable<WatchState> {
-  for await (const state of states) yield withAccess(state, sides);
+  for await (const state of states)
+    yield { ...state, findings: state.findings.map((one) => adaptedFor(readerOf(sides), one)) };
 }
 
 async function writeOnce(states: AsyncIterable<WatchState>, session: Session): Promise<void> {
   for await (const state of states) {
     const frame = { width: session.width, height: Number.POSITIVE_INFINITY, scroll: 0, isLive: false };
     const { lines } = draw(state, frame, session.paint, session.names);
-    session.write(`${lines.map((line) => line.trimEnd()).join('\n')}\n`);
+    session.print(...lines.map((line) => line.trimEnd()));
     return;
   }
 }

@@ -5,6 +5,7 @@ import { groupData } from '../../cli/views/group/data.ts';
 import { shortNames } from '../../cluster/model/node-names.ts';
 import { nodeById } from '../../cluster/model/topology.ts';
 import { EVENTS_VERSION } from '../../context/events.ts';
+import { shownFinding } from '../../context/shown-events.ts';
 import { formatRanges } from '../../protocol/slots/slot-set.ts';
 import type { Group } from '../../sentinel/group.ts';
 import type { LoggedEvent } from './sampling/changes.ts';
@@ -37,7 +38,7 @@ export function stateLine(state: WatchState, events: readonly LoggedEvent[]): st
         networkBytesPerSecond: Math.round(network),
       })) ?? null,
     ...(state.group === undefined ? {} : groupParts(state.group)),
-    findings: state.findings,
+    findings: state.findings.map(shownFinding),
     events: events.map(eventData),
   });
 }

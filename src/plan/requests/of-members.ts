@@ -8,7 +8,7 @@ import {
   replicasOf,
 } from '../../cluster/model/topology.ts';
 import { argumentFor, seedsOf } from '../../cluster/remedies/remedy.ts';
-import { advice } from '../../core/advice.ts';
+import { advice, say } from '../../core/advice.ts';
 import { type NodeRef, nameOfRef } from '../plan.ts';
 import { stepsOf } from '../steps/kinds.ts';
 import { idsOf } from '../steps/step-kind.ts';
@@ -30,7 +30,7 @@ export function unmetOfScale({ added, removedIds }: Requests['scale'], run: Ende
     .filter(({ id }) => !nodeById(after, shardIn(after, id))?.slotCount)
     .map((node) => ({
       what: `The shard of ${nameOfRef(node)} has no slots.`,
-      how: `To give it its share: ${advice`trib rebalance ${seedsOf(after)} --use-empty-masters`}`,
+      how: say`To give it its share: ${advice`trib rebalance ${seedsOf(after)} --use-empty-masters`}`,
     }));
 }
 
@@ -45,10 +45,12 @@ export function unmetOfAddNode({ node, as, masterId }: Requests['add-node'], run
   const [name, seeds] = [nameOfRef(node), seedsOf(after)];
   if (as === 'replica') {
     const again = advice`trib add-node ${name} ${seeds} --replica --if-not-exists`;
-    return hasRole(member) ? [] : [{ what: `${name} is no replica.`, how: `To give it a master: ${again}` }];
+    return hasRole(member)
+      ? []
+      : [{ what: `${name} is no replica.`, how: say`To give it a master: ${again}` }];
   }
   if (member.masterId === undefined) return [];
-  const how = `To make it a master, remove it and add it again: ${advice`trib del-node ${seeds} ${name}`}`;
+  const how = say`To make it a master, remove it and add it again: ${advice`trib del-node ${seeds} ${name}`}`;
   return [{ what: `${name} is a replica of ${nameOfId(after, member.masterId)}.`, how }];
 }
 
@@ -68,7 +70,7 @@ export function unmetOfReplicate({ node, master }: Requests['replicate'], run: E
 export function unmetOfFailover(request: Requests['failover'], run: EndedRun): Unmet[] {
   if ('replica' in request) return notPromoted(request.replica, run);
   const { place, nodeIds } = request;
-  const how = `To replace it: ${advice`trib failover ${seedsOf(run.after)} --away-from ${place}`}`;
+  const how = say`To replace it: ${advice`trib failover ${seedsOf(run.after)} --away-from ${place}`}`;
   return ownersIn(run.after)
     .filter(({ id }) => nodeIds.includes(id))
     .map((master) => ({ what: `${nameOfNode(master)} is a master in ${place}.`, how }));
@@ -100,12 +102,12 @@ export function absentMembers(nodes: readonly NodeRef[], { before, after }: Ende
   return nodes.flatMap((node) => {
     const [name, member] = [nameOfRef(node), nodeById(after, node.id)];
     if (member === undefined) {
-      const how = `To add it: ${advice`trib add-node ${name} ${seeds} --if-not-exists`}`;
+      const how = say`To add it: ${advice`trib add-node ${name} ${seeds} --if-not-exists`}`;
       return { what: `${name} is not a member of the cluster.`, how };
     }
     // A refusal counts as an answer, because it comes from a node that is loading its copy or is busy.
     if (member.view !== undefined || member.refusal !== undefined) return [];
-    const how = `Start it again. To see what that needs: ${advice`trib check ${seeds}`}`;
+    const how = say`Start it again. To see what that needs: ${advice`trib check ${seeds}`}`;
     const isOld = nodeById(before, node.id) !== undefined;
     return {
       what: `${name} ${isOld ? 'does not answer' : 'has joined the cluster, but no longer answers'}.`,
@@ -121,7 +123,7 @@ function stillMembers(ids: readonly string[], { after }: EndedRun): Unmet[] {
       const drain = node.slotCount > 0 ? ['--drain'] : [];
       return {
         what: `${nameOfNode(node)} is still a member of the cluster.`,
-        how: `To remove it: ${advice`trib del-node ${seedsOf(after)} ${argumentFor(node)} ${drain}`}`,
+        how: say`To remove it: ${advice`trib del-node ${seedsOf(after)} ${argumentFor(node)} ${drain}`}`,
       };
     });
 }
@@ -129,7 +131,7 @@ function stillMembers(ids: readonly string[], { after }: EndedRun): Unmet[] {
 function notPromoted(node: NodeRef, { after }: EndedRun): Unmet[] {
   if (nodeById(after, node.id)?.slotCount) return [];
   const name = nameOfRef(node);
-  const how = `To promote it: ${advice`trib failover ${seedsOf(after)} ${name}`}`;
+  const how = say`To promote it: ${advice`trib failover ${seedsOf(after)} ${name}`}`;
   return [{ what: `${name} is not the master of its shard.`, how }];
 }
 
@@ -144,7 +146,7 @@ function notInShard(member: ClusterNode, masterId: string, run: EndedRun): Unmet
   const formerId = nodeById(run.before, member.id)?.masterId;
   const hasMigrated = own !== member && own.id !== formerId && replicasOf(after, own.id).length === 1;
   const how = hasMigrated
-    ? `The cluster moves spare replicas to masters that have none. To give ${wanted} one more, add another node: ${advice`trib add-node NEW_HOST:PORT ${seeds} --replica --master-id ${wanted}`}`
-    : `To make it one: ${advice`trib replicate ${seeds} ${name} ${wanted}`}`;
+    ? say`The cluster moves spare replicas to masters that have none. To give ${wanted} one more, add another node: ${advice`trib add-node NEW_HOST:PORT ${seeds} --replica --master-id ${wanted}`}`
+    : say`To make it one: ${advice`trib replicate ${seeds} ${name} ${wanted}`}`;
   return [{ what, how }];
 }

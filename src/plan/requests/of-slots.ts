@@ -5,7 +5,7 @@
 
 import { nameOfNode, nodeById, slotOwners } from '../../cluster/model/topology.ts';
 import { seedsOf } from '../../cluster/remedies/remedy.ts';
-import { advice } from '../../core/advice.ts';
+import { advice, say } from '../../core/advice.ts';
 import { sumOf } from '../../core/collections.ts';
 import { counted } from '../../core/counted.ts';
 import { SLOT_COUNT } from '../../protocol/slots/key-slot.ts';
@@ -31,7 +31,7 @@ export function unmetOfReshard(request: Requests['reshard'], run: EndedRun): Unm
   const to = nameOfShard(target, run);
   const rest = advice`trib reshard ${seedsOf(run.after)} --from ${from} --to ${to} --slots ${wanted - moved}`;
   return [
-    { what: `${to} has got ${moved} of ${counted(wanted, 'slot')}.`, how: `To move the rest: ${rest}` },
+    { what: `${to} has got ${moved} of ${counted(wanted, 'slot')}.`, how: say`To move the rest: ${rest}` },
   ];
 }
 
@@ -52,14 +52,14 @@ export function unmetOfRebalance(request: Requests['rebalance'], run: EndedRun):
     const slack = weight === 0 ? 0 : (has * thresholdPercent) / 100 + 2;
     if (Math.abs(has - share) <= slack) return [];
     const what = `${nameOfShard(node, run)} has ${counted(has, 'slot')}, and its share is ${Math.round(share)}.`;
-    return { what, how: `To even that out: ${again}` };
+    return { what, how: say`To even that out: ${again}` };
   });
 }
 
 export function unmetOfDrain({ node }: Requests['drain'], run: EndedRun): Unmet[] {
   return holdersOfShard(node.id, run).map((holder) => ({
     what: `${nameOfNode(holder)} still has ${counted(holder.slotCount, 'slot')}.`,
-    how: `To move them: ${advice`trib drain ${seedsOf(run.after)} ${nameOfNode(holder)}`}`,
+    how: say`To move them: ${advice`trib drain ${seedsOf(run.after)} ${nameOfNode(holder)}`}`,
   }));
 }
 
@@ -90,8 +90,8 @@ function notAt(target: NodeRef, slots: SlotSet, run: EndedRun): Unmet[] {
   if (missing.length === 0) return [];
   const [seeds, name, owners] = [seedsOf(run.after), nameOfShard(target, run), slotOwners(run.after)];
   const how = missing.every((slot) => owners[slot] !== undefined)
-    ? `To move them there: ${advice`trib reshard ${seeds} --range ${formatRanges(rangesOf(missing), ',')} --to ${name}`}`
-    : `Some of them have no owner. To repair that: ${advice`trib fix ${seeds}`}`;
+    ? say`To move them there: ${advice`trib reshard ${seeds} --range ${formatRanges(rangesOf(missing), ',')} --to ${name}`}`
+    : say`Some of them have no owner. To repair that: ${advice`trib fix ${seeds}`}`;
   return [{ what: `${name} does not own ${nameSlots(missing)}.`, how }];
 }
 

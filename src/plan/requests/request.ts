@@ -1,6 +1,7 @@
 /** Defines what an operator has asked for, and what a run knows when it compares that with the cluster. */
 
 import type { Topology } from '../../cluster/model/topology.ts';
+import type { Text } from '../../core/advice.ts';
 import type { SlotRange, SlotSet } from '../../protocol/slots/slot-set.ts';
 import type { NodeRef, Plan } from '../plan.ts';
 
@@ -54,5 +55,5 @@ export interface Unmet {
   /** A sentence that says what is missing. */
   readonly what: string;
   /** A sentence with the command that finishes it. */
-  readonly how: string;
+  readonly how: Text;
 }

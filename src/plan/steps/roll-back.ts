@@ -3,7 +3,7 @@
 import * as v from 'valibot';
 import { type ClusterNode, nodeById, type Topology } from '../../cluster/model/topology.ts';
 import { answeringMasters, claimantsBySlot } from '../../cluster/slots/slot-facts.ts';
-import { advice } from '../../core/advice.ts';
+import { advice, say } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
 import { formatRanges, rangesOf, type SlotRange, type SlotSet } from '../../protocol/slots/slot-set.ts';
 import { hasTrait } from '../../protocol/text/releases.ts';
@@ -100,7 +100,7 @@ function bystanderOf(
     {
       reason: 'too-few-nodes',
       unchanged: true,
-      hint: `Finish the move instead: remove what stopped it, then run ${advice`trib fix`} without --roll-back.`,
+      hint: say`Finish the move instead: remove what stopped it, then run ${advice`trib fix`} without --roll-back.`,
     },
   );
 }

@@ -5,7 +5,7 @@ export function fieldsOf(words: unknown, encoding: BufferEncoding = 'utf8'): Map
   const fields = new Map<string, string>();
   if (!Array.isArray(words)) return fields;
   const textOf = (word: unknown): string =>
-    Buffer.isBuffer(word) ? word.toString(encoding) : String(word ?? '');
+    Buffer.isBuffer(word) ? word.toString(encoding) : String((word as string | null) ?? '');
   for (let at = 0; at + 1 < words.length; at += 2) fields.set(String(words[at]), textOf(words[at + 1]));
   return fields;
 }

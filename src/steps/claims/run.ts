@@ -9,7 +9,7 @@
 import type { Command } from '../../client/command.ts';
 import type { NodeClient } from '../../client/node-client.ts';
 import { joinLimits, type Outcome, type StepContext } from '../../context/context.ts';
-import { advice } from '../../core/advice.ts';
+import { advice, say } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
 import { poll } from '../../core/poll.ts';
 import { setSlots } from '../../move/protocol.ts';
@@ -83,7 +83,7 @@ async function untilView(
 ): Promise<void> {
   const giveUp = () =>
     new TribError('timeout', `${formatAddress(client.address)} ${failure}.`, {
-      hint: `All nodes must reach each other. To find broken links, use ${advice`trib check`}.`,
+      hint: say`All nodes must reach each other. To find broken links, use ${advice`trib check`}.`,
     });
   await poll(async () => isReached(await fetchNodes(client)), { ...joinLimits(context), giveUp });
 }
@@ -117,7 +117,7 @@ export async function dropClaim(
     throw new TribError(
       'unsafe',
       `${formatAddress(loser.address)} does not know that ${formatAddress(winner.address)} is a master, so it cannot give slots to it.`,
-      { hint: `All nodes must know each other. To find those that do not, use ${advice`trib check`}.` },
+      { hint: say`All nodes must know each other. To find those that do not, use ${advice`trib check`}.` },
     );
   }
   if (opens) await sendAll(winner, setSlots(both, 'MIGRATING', node.id));
@@ -138,6 +138,6 @@ function requireMaster(lines: readonly NodeLine[], { address }: NodeClient): Nod
   const own = ownLineOf(lines);
   if (isMaster(own)) return own;
   throw new TribError('unsafe', `${formatAddress(address)} is no longer a master.`, {
-    hint: `It has failed over. Run ${advice`trib fix`} again.`,
+    hint: say`It has failed over. Run ${advice`trib fix`} again.`,
   });
 }

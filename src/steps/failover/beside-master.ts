@@ -8,9 +8,8 @@ import { isUp } from '../../cluster/model/node-state.ts';
 import { nodeById } from '../../cluster/model/topology.ts';
 import type { StepContext } from '../../context/context.ts';
 import { doubtWarning } from '../../context/events.ts';
-import { advice } from '../../core/advice.ts';
+import { advice, asAlternative, say, withFlag } from '../../core/advice.ts';
 import { Interrupted, TribError } from '../../core/errors.ts';
-import { asAlternative, withFlag } from '../../core/hint.ts';
 import { poll } from '../../core/poll.ts';
 import { type NodeRef, nameOfRef } from '../../plan/plan.ts';
 import type { Failover } from '../../plan/steps/failover.ts';
@@ -53,7 +52,7 @@ export async function refuseStalledReplica(step: Failover, context: StepContext)
     {
       reason: 'replica-not-ready',
       hint: [
-        `${master} is still the master. Try again when the replica follows it: ${advice`trib wait ${master} --for replicas`}`,
+        say`${master} is still the master. Try again when the replica follows it: ${advice`trib wait ${master} --for replicas`}`,
         asAlternative(withFlag('To discard these writes, add --allow-data-loss.', '--allow-data-loss')),
       ],
     },

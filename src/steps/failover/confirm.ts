@@ -2,7 +2,7 @@
 
 import { asFailure } from '../../client/command.ts';
 import type { StepContext } from '../../context/context.ts';
-import { advice } from '../../core/advice.ts';
+import { advice, say } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
 import { nameOfRef } from '../../plan/plan.ts';
 import type { Failover } from '../../plan/steps/failover.ts';
@@ -18,7 +18,7 @@ export async function confirmPromotions(context: StepContext): Promise<void> {
     const reason = await whyNotServing(step, context);
     if (reason !== undefined)
       throw new TribError('failed', `${nameOfRef(step.replica)} was promoted, but ${reason}`, {
-        hint: `Before you stop any node of its shard, see ${advice`trib check`}.`,
+        hint: say`Before you stop any node of its shard, see ${advice`trib check`}.`,
       });
   }
 }

@@ -7,6 +7,7 @@ import { asFailure, ifFailed } from '../../client/command.ts';
 import { isLocked, lockSettings } from '../../cluster/settings/write-lock.ts';
 import type { Context } from '../../context/context.ts';
 import { note } from '../../context/events.ts';
+import { say } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
 import { poll } from '../../core/poll.ts';
 import { type NodeRef, nameOfRef } from '../../plan/plan.ts';
@@ -33,6 +34,6 @@ export async function endPause(former: NodeRef, { pool, clock, emit }: Context):
     if (!isLocked(settings)) await client.callOrFail(['CLIENT', 'UNPAUSE'], options);
   } catch (error) {
     const message = `${nameOfRef(former)} runs ${brandedVersion(info)}, which pauses its writers and its replication for 10 s after a failover. trib could not end that pause.`;
-    emit(note(`${message} ${asFailure(error).message}`));
+    emit(note(say`${message} ${asFailure(error).text}`));
   }
 }

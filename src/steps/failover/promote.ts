@@ -18,7 +18,7 @@ import { isFailing } from '../../cluster/model/merge.ts';
 import { lineIn, type NodeView, nodeById } from '../../cluster/model/topology.ts';
 import { joinLimits, type StepContext, stillWaiting, uninterruptible } from '../../context/context.ts';
 import { note } from '../../context/events.ts';
-import { advice } from '../../core/advice.ts';
+import { advice, say, type Text } from '../../core/advice.ts';
 import { Interrupted, TribError } from '../../core/errors.ts';
 import { type Attempt, poll } from '../../core/poll.ts';
 import type { NodeRef } from '../../plan/plan.ts';
@@ -77,8 +77,8 @@ async function request(client: NodeClient, command: Command, isUrgent: boolean):
     return (await asking.catch(ifThrown(ConnectionBroke, [])))[0];
   } catch (error) {
     if (!isUrgent || !(error instanceof TribError) || error.code !== 'timeout') throw error;
-    throw new TribError('timeout', `${error.message} It is unknown whether it takes over.`, {
-      hint: `If it does so later, it undoes the writes that it lacks. If it is frozen, kill that server instead of letting it continue. See ${advice`trib check`}.`,
+    throw new TribError('timeout', say`${error.text} It is unknown whether it takes over.`, {
+      hint: say`If it does so later, it undoes the writes that it lacks. If it is frozen, kill that server instead of letting it continue. See ${advice`trib check`}.`,
       cause: error,
     });
   }
@@ -144,15 +144,15 @@ export function refuseOtherShard(
     'unsafe',
     `${name} was not promoted, because it follows ${other} of another shard now.`,
     {
-      hint: `The cluster moves spare replicas to masters that have none. See ${advice`trib check`}.`,
+      hint: say`The cluster moves spare replicas to masters that have none. See ${advice`trib check`}.`,
     },
   );
 }
 
-const afterElection = ` If its shard had a failover within the last four node timeouts, wait that long, then use ${advice`trib resume`}.`;
-const strongerWays: Readonly<Record<FailoverWay, string>> = {
-  manual: `${afterElection} To promote the replica without its master, use trib failover with --force; to skip the vote of the other masters too, with --takeover.`,
-  force: `${afterElection} To skip the vote of the other masters, use --takeover instead of --force.`,
+const afterElection = say` If its shard had a failover within the last four node timeouts, wait that long, then use ${advice`trib resume`}.`;
+const strongerWays: Readonly<Record<FailoverWay, Text>> = {
+  manual: say`${afterElection} To promote the replica without its master, use trib failover with --force; to skip the vote of the other masters too, with --takeover.`,
+  force: say`${afterElection} To skip the vote of the other masters, use --takeover instead of --force.`,
   takeover: '',
 };
 
@@ -167,12 +167,12 @@ async function untilPromoted(step: Failover, firstSentMs: number, context: StepC
   const giveUp = (reason: string | undefined) =>
     isSilent
       ? new TribError('timeout', `It is unknown whether ${name} was promoted: ${reason}.`, {
-          hint: `See ${advice`trib check`}.`,
+          hint: say`See ${advice`trib check`}.`,
         })
       : signal.aborted
         ? new Interrupted()
         : new TribError('timeout', `${name} was not promoted: ${reason}.`, {
-            hint: `The slots keep their owner. See ${advice`trib check`}.${strongerWays[way]}`,
+            hint: say`The slots keep their owner. See ${advice`trib check`}.${strongerWays[way]}`,
           });
   // A replica that has lost an election, as right after another one, stands again after four node timeouts.
   const retryMs = 4 * (await askNodeTimeoutMs(context.pool.at(replica))) + 1000;

@@ -6,7 +6,7 @@
 
 import { ifFailed } from '../../client/command.ts';
 import type { StepContext } from '../../context/context.ts';
-import { advice } from '../../core/advice.ts';
+import { advice, say, type Text } from '../../core/advice.ts';
 import { type ErrorCode, TribError, type TribErrorOptions } from '../../core/errors.ts';
 import { poll } from '../../core/poll.ts';
 import { nameOfRef } from '../../plan/plan.ts';
@@ -20,7 +20,7 @@ const pauseMs = 5000;
 
 /** The replica may take itself for the master, so no step may follow it there. */
 export class Unheard extends TribError {
-  constructor(code: ErrorCode, message: string, options?: TribErrorOptions) {
+  constructor(code: ErrorCode, message: Text, options?: TribErrorOptions) {
     super(code, message, { ...options, reason: 'keys-in-doubt' });
   }
 }
@@ -37,8 +37,8 @@ export async function untilHeard(
   const beganMs = clock.monotonicMs();
   await promote().catch(async (error: unknown) => {
     if (!(error instanceof TribError) || !(await isSilent(step, context))) throw error;
-    throw new Unheard(error.code, error.message, {
-      hint: `It may have won its election. ${choiceFor(step)}`,
+    throw new Unheard(error.code, error.text, {
+      hint: say`It may have won its election. ${choiceFor(step)}`,
       cause: error,
     });
   });
@@ -58,9 +58,9 @@ export async function untilHeard(
     );
 }
 
-function choiceFor({ replica, master }: Failover): string {
+function choiceFor({ replica, master }: Failover): Text {
   const [promoted, owner] = [nameOfRef(replica), nameOfRef(master)];
-  return `When they meet again, ${promoted} takes the shard, which undoes all later writes on ${owner}. See ${advice`trib check ${owner}`}. If most nodes still follow ${owner}, CLUSTER BUMPEPOCH there keeps its writes, and undoes those on ${promoted} instead.`;
+  return say`When they meet again, ${promoted} takes the shard, which undoes all later writes on ${owner}. See ${advice`trib check ${owner}`}. If most nodes still follow ${owner}, CLUSTER BUMPEPOCH there keeps its writes, and undoes those on ${promoted} instead.`;
 }
 
 async function isSilent({ replica }: Failover, context: StepContext): Promise<boolean> {

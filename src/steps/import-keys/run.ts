@@ -7,10 +7,10 @@
 import type { NodeClient } from '../../client/node-client.ts';
 import type { Outcome, StepContext } from '../../context/context.ts';
 import { keyProgress } from '../../context/events.ts';
+import { asState, joinText, orWithFlag, type Remedy, withFlag } from '../../core/advice.ts';
 import { allOrStop } from '../../core/all-ended.ts';
 import { sumOf } from '../../core/collections.ts';
 import { Interrupted, TribError } from '../../core/errors.ts';
-import { asState, type HintPart, orWithFlag, withFlag } from '../../core/hint.ts';
 import type { MoveContext } from '../../move/context.ts';
 import { untilReplicated } from '../../move/target-waits.ts';
 import { databasesOfStep, type ImportKeys } from '../../plan/steps/import-keys.ts';
@@ -132,33 +132,32 @@ function settle({ written, already, unconfirmed, left }: KeysMigrated, context: 
 }
 
 /** Messages about keys that were not imported, and how to import them. */
-const reasons: Readonly<Record<LeftKey['why'], { readonly text: string; readonly hint: string | HintPart }>> =
-  {
-    differs: {
-      text: 'exist in the cluster with another value or time to live and were not imported:',
-      hint: orWithFlag(
-        'Delete the wrong copies, or import again with --replace to keep the values of the source.',
-        '--replace',
-      ),
-    },
-    rejected: {
-      text: 'have a value that the cluster rejects and were not imported:',
-      hint: 'A rejected value is malformed, or needs a module or a newer server.',
-    },
-    'too large': {
-      text: 'are so large that importing them would block a master long enough to cause a failover:',
-      hint: 'To import large keys, increase the node timeout temporarily with trib set-timeout.',
-    },
-    skipped: {
-      text: 'are too large for the allowed pause and were skipped:',
-      hint: withFlag('To send each of them alone, add --big-keys alone.', '--big-keys alone'),
-    },
-  };
+const reasons: Readonly<Record<LeftKey['why'], { readonly text: string; readonly hint: string | Remedy }>> = {
+  differs: {
+    text: 'exist in the cluster with another value or time to live and were not imported:',
+    hint: orWithFlag(
+      'Delete the wrong copies, or import again with --replace to keep the values of the source.',
+      '--replace',
+    ),
+  },
+  rejected: {
+    text: 'have a value that the cluster rejects and were not imported:',
+    hint: 'A rejected value is malformed, or needs a module or a newer server.',
+  },
+  'too large': {
+    text: 'are so large that importing them would block a master long enough to cause a failover:',
+    hint: 'To import large keys, increase the node timeout temporarily with trib set-timeout.',
+  },
+  skipped: {
+    text: 'are too large for the allowed pause and were skipped:',
+    hint: withFlag('To send each of them alone, add --big-keys alone.', '--big-keys alone'),
+  },
+};
 
 function refuseLeftovers({ left }: KeysMigrated, { source }: ImportKeys): void {
   if (Object.values(left).every(({ count }) => count === 0)) return;
   const lines: string[] = [];
-  const hints: (string | HintPart)[] = [
+  const hints: (string | Remedy)[] = [
     asState(`All other keys were imported. These are unchanged on ${formatAddress(source)}.`),
   ];
   for (const why of ['differs', 'rejected', 'too large', 'skipped'] as const) {
@@ -166,7 +165,7 @@ function refuseLeftovers({ left }: KeysMigrated, { source }: ImportKeys): void {
     lines.push(...left[why].lines(reasons[why].text));
     hints.push(reasons[why].hint);
   }
-  throw new TribError('unsafe', lines.join('\n'), {
+  throw new TribError('unsafe', joinText(lines), {
     reason: left.differs.count > 0 ? 'keys-exist' : 'refused',
     hint: hints,
   });

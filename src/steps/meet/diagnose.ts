@@ -1,13 +1,13 @@
 /** Finds the setting that keeps nodes from connecting, where that shows only after they have tried. */
+
 import { ifFailed } from '../../client/command.ts';
 import type { ClientPool } from '../../client/pool.ts';
 import type { MissingLink } from '../../cluster/addresses/links.ts';
 import { type PathFault, sourceFault } from '../../cluster/addresses/paths.ts';
 import { isSettled } from '../../cluster/model/merge.ts';
 import { lineIn } from '../../cluster/model/topology.ts';
-import { partsOfRemedies } from '../../cluster/remedies/remedy.ts';
+import { asState } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
-import { asState } from '../../core/hint.ts';
 import { nameOfRef } from '../../plan/plan.ts';
 import { askNetwork } from '../../survey/peer-address.ts';
 import type { Sidecar } from '../../survey/sidecar.ts';
@@ -46,8 +46,7 @@ export async function findWrongSource(
 /** Throws a TribError ("timeout") if the sidecar proxy of a service mesh has given nodes wrong addresses. */
 export async function refuseSidecar(group: Group, pool: ClientPool): Promise<void> {
   const sidecar = hasStrayAddresses(group.views) ? await suspectSidecar(group, pool) : undefined;
-  if (sidecar !== undefined)
-    throw new TribError('timeout', sidecar.message, { hint: partsOfRemedies(sidecar.remedies) });
+  if (sidecar !== undefined) throw new TribError('timeout', sidecar.message, { hint: sidecar.remedies });
 }
 
 /**
@@ -64,6 +63,6 @@ export function suspectSidecar({ nodes, views }: Group, pool: ClientPool): Promi
 
 export function withSuspicion(error: Error, sidecar: Sidecar | undefined): Error {
   if (sidecar === undefined || !(error instanceof TribError)) return error;
-  const hint = [asState(sidecar.message), ...partsOfRemedies(sidecar.remedies), ...error.parts];
-  return new TribError(error.code, error.message, { ...error.asCause, hint });
+  const hint = [asState(sidecar.message), ...sidecar.remedies, ...error.remedies];
+  return new TribError(error.code, error.text, { ...error.asCause, hint });
 }

@@ -5,10 +5,10 @@
 
 import { ifFailed } from '../../client/command.ts';
 import { describeLink, type MissingLink, missingAmong } from '../../cluster/addresses/links.ts';
-import { describeRemedies } from '../../cluster/remedies/remedy.ts';
 import { notReady, type Outcome, type StepContext, stillWaiting, waitFor } from '../../context/context.ts';
 import { warning } from '../../context/events.ts';
 import { maxExtraPairs } from '../../context/meets.ts';
+import { hintText, say } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
 import { type NodeRef, nameOfRef, type WaitJoined } from '../../plan/plan.ts';
 import { tryAskNodes } from '../../survey/ask-node.ts';
@@ -72,9 +72,9 @@ export function untilLinked(context: StepContext, { find, meet, giveUp }: Linkin
     // A node that has failed is accepted again only after a while.
     if (missing.some(({ why }) => why !== 'failing') && hasJustStalled(missing.length, elapsedMs)) {
       sidecar = await suspectSidecar(links, context.pool);
-      const cause = sidecar ? `${sidecar.message} ${describeRemedies(sidecar.remedies)}` : busPortHint;
+      const cause = sidecar ? say`${sidecar.message} ${hintText(sidecar.remedies, ' ')}` : busPortHint;
       const limit = `trib waits up to ${Math.round(context.joinTimeoutMs / 1000)} s (--join-timeout).`;
-      context.emit(warning(`${reasonsOf(missing)[0]}. ${cause} ${limit}`));
+      context.emit(warning(say`${reasonsOf(missing)[0] ?? ''}. ${cause} ${limit}`));
     }
     await meet(links, nextMeetMs === 0);
     nextMeetMs = elapsedMs + repeatAfterMs;

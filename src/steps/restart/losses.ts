@@ -3,10 +3,9 @@
 import { lastingKeys, needsPassword } from '../../cluster/checks/restart-risks.ts';
 import { seedsOf } from '../../cluster/remedies/remedy.ts';
 import { warningIfAccepted } from '../../context/events.ts';
-import { advice } from '../../core/advice.ts';
+import { advice, orWithFlag, say } from '../../core/advice.ts';
 import { counted } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
-import { orWithFlag } from '../../core/hint.ts';
 import type { Restart } from '../../plan/steps/restart.ts';
 import { type InfoFields, infoKeyCount, infoNumber, infoVolatileKeys } from '../../protocol/text/info.ts';
 import { askInfo, askWrites, type Counters, countersOf, mayHaveSetExpiry } from '../../survey/removals.ts';
@@ -35,7 +34,7 @@ export function refuseOpenNode({ hadPassword }: Restart, observer: Observer, isE
   throw new TribError('failed', `${name} has returned without its password, so anybody can use it now.`, {
     reason: 'data-at-risk',
     node: name,
-    hint: `No further node was restarted. This reads the password from the terminal or a pipe, and saves it on all nodes: ${advice`trib config set ${seedsOf(topology)} requirepass --rewrite --yes`}`,
+    hint: say`No further node was restarted. This reads the password from the terminal or a pipe, and saves it on all nodes: ${advice`trib config set ${seedsOf(topology)} requirepass --rewrite --yes`}`,
   });
 }
 

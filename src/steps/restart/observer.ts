@@ -17,7 +17,7 @@ import { DataWait, type Limit, limitOf } from '../../context/data-wait/wait.ts';
 import { workersIn } from '../../context/data-wait/workers.ts';
 import { warning } from '../../context/events.ts';
 import { defaultRestartTimeoutMs } from '../../context/restart-options.ts';
-import { advice } from '../../core/advice.ts';
+import { type AdvisedCommand, advice, say, sentences, type Text } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
 import { type Attempt, defaultPauseMs } from '../../core/poll.ts';
 import { withoutFullStop } from '../../core/sentence.ts';
@@ -74,7 +74,7 @@ export class Observer {
   }
 
   /** The command that explains the state of the cluster. */
-  get checkCommand(): string {
+  get checkCommand(): AdvisedCommand {
     return advice`trib check ${nameOfNode(answeringNodes(this.topology)[0] ?? this.node)}`;
   }
 
@@ -83,7 +83,7 @@ export class Observer {
     this.#context = uninterruptible(this.#context);
   }
 
-  warn(message: string): void {
+  warn(message: Text): void {
     this.#context.emit(warning(message));
   }
 
@@ -107,7 +107,7 @@ export class Observer {
     };
     const giveUp = (reason: string) =>
       new TribError('timeout', `${failure}: ${reason}.`, {
-        hint: `${hint} See ${this.checkCommand}. To wait longer, raise --restart-timeout.`.trim(),
+        hint: sentences(hint, say`See ${this.checkCommand}. To wait longer, raise --restart-timeout.`),
       });
     await wait.until(
       giveUp,

@@ -11,6 +11,7 @@ import {
 } from '../../cluster/model/topology.ts';
 import { isElectable } from '../../cluster/placement/master-spread.ts';
 import type { Outcome, StepContext } from '../../context/context.ts';
+import { say } from '../../core/advice.ts';
 import { Interrupted, TribError } from '../../core/errors.ts';
 import { refTo } from '../../plan/plan.ts';
 import type { Failover } from '../../plan/steps/failover.ts';
@@ -71,7 +72,7 @@ async function promote(replica: ClusterNode, master: ClusterNode, observer: Obse
   const error = await failover(step, observer.context).catch(asFailure);
   // Its advice to force the failover would lose writes for the sake of maintenance.
   if (error instanceof TribError)
-    throw new TribError(error.code, error.message, { hint: `See ${observer.checkCommand}.`, cause: error });
+    throw new TribError(error.code, error.text, { hint: say`See ${observer.checkCommand}.`, cause: error });
 }
 
 /** The cluster gives spare replicas to a master whose own are away (cluster-migration-barrier). */

@@ -23,11 +23,10 @@ import {
 } from '../../cluster/model/topology.ts';
 import { type Outcome, type StepContext, stillWaiting } from '../../context/context.ts';
 import { note } from '../../context/events.ts';
-import { advice } from '../../core/advice.ts';
+import { advice, joinText, orWithFlag, say } from '../../core/advice.ts';
 import { counted } from '../../core/counted.ts';
 import { formatDuration } from '../../core/duration.ts';
-import { Interrupted, messageOf, TribError } from '../../core/errors.ts';
-import { orWithFlag } from '../../core/hint.ts';
+import { Interrupted, TribError, textOfError } from '../../core/errors.ts';
 import { type Restart, restartedNode } from '../../plan/steps/restart.ts';
 import { nameOfServer } from '../../protocol/text/server-replies.ts';
 import { askInfo } from '../../survey/removals.ts';
@@ -115,7 +114,7 @@ async function prepare(step: Restart, observer: Observer): Promise<boolean> {
         'unsafe',
         `${observer.name} is a master again after ${handOvers} failovers, so it was not restarted.`,
         {
-          hint: `See ${observer.checkCommand}.`,
+          hint: say`See ${observer.checkCommand}.`,
         },
       );
     await handOver(observer);
@@ -141,18 +140,21 @@ async function order({ runId }: Restart, observer: Observer): Promise<void> {
     const running = context.restartNode?.({ id: node.id, ...homeAddressOf(node), runId }, timeout.signal);
     await observer.beginWait().during(Promise.resolve(running), () => overdue);
   } catch (cause) {
-    const hint = `If ${name} is down now, start it; see ${observer.checkCommand}.`;
+    const hint = say`If ${name} is down now, start it; see ${observer.checkCommand}.`;
     if (cause === overdue) timeout.abort();
     if (timeout.signal.aborted)
       throw new TribError(
         'timeout',
         `The command for ${name} did not end within ${formatDuration(limit.timeoutMs)}.`,
         {
-          hint: orWithFlag(`${hint} To wait longer, raise --restart-timeout.`, '--restart-timeout'),
+          hint: orWithFlag(say`${hint} To wait longer, raise --restart-timeout.`, '--restart-timeout'),
         },
       );
     observer.context.pendingRestarts?.remove(node.id);
-    throw new TribError('failed', `The command for ${name} failed: ${messageOf(cause)}`, { hint, cause });
+    throw new TribError('failed', say`The command for ${name} failed: ${textOfError(cause)}`, {
+      hint,
+      cause,
+    });
   }
 }
 
@@ -180,7 +182,7 @@ function refuseNewIdentity({ topology, name, node }: Observer): void {
     'failed',
     `${name} has returned with another node ID than ${node.id.slice(0, 8)}: it has lost its nodes.conf.`,
     {
-      hint: `No further node was restarted. Keep cluster-config-file across restarts. To bring the node back, see ${advice`trib check ${nameOfNode({ address: topology.seed })},${name}`}.`,
+      hint: say`No further node was restarted. Keep cluster-config-file across restarts. To bring the node back, see ${advice`trib check ${nameOfNode({ address: topology.seed })},${name}`}.`,
     },
   );
 }
@@ -246,9 +248,9 @@ function refuseOtherRestarts(before: Topology, observer: Observer): void {
     );
   throw new TribError(
     'failed',
-    [`${namesOf(others)} restarted during the turn of ${observer.name}.`, ...counts].join('\n'),
+    joinText([`${namesOf(others)} restarted during the turn of ${observer.name}.`, ...counts]),
     {
-      hint: `The command must restart only the node that TRIB_NODE_HOST and TRIB_NODE_PORT name. See ${observer.checkCommand}.`,
+      hint: say`The command must restart only the node that TRIB_NODE_HOST and TRIB_NODE_PORT name. See ${observer.checkCommand}.`,
     },
   );
 }

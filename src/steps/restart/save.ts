@@ -3,8 +3,8 @@
 import { ReplyError } from '../../client/command.ts';
 import { DataWait } from '../../context/data-wait/wait.ts';
 import { warningIfAccepted } from '../../context/events.ts';
+import { orWithFlag, withFlag } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
-import { orWithFlag, withFlag } from '../../core/hint.ts';
 import { savingWork } from '../../protocol/text/data-work.ts';
 import type { InfoFields } from '../../protocol/text/info.ts';
 import { hasOtherChild } from '../../protocol/text/server-replies.ts';

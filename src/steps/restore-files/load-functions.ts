@@ -2,8 +2,8 @@
 
 import { readItems, refuseChanged } from '../../backup/validate.ts';
 import type { Outcome, StepContext } from '../../context/context.ts';
+import { withFlag } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
-import { withFlag } from '../../core/hint.ts';
 import { type LoadFunctions, librariesIn } from '../../plan/steps/restore-files.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import { librariesOf } from '../../survey/libraries.ts';

@@ -7,11 +7,10 @@ import { describedFile } from '../../backup/list-files.ts';
 import { readKeysOf, refuseChanged } from '../../backup/validate.ts';
 import type { Outcome, StepContext } from '../../context/context.ts';
 import { keyProgress } from '../../context/events.ts';
+import { asState, joinText, orWithFlag, type Remedy } from '../../core/advice.ts';
 import { allEnded } from '../../core/all-ended.ts';
 import { sumOf } from '../../core/collections.ts';
 import { Interrupted, type TribError } from '../../core/errors.ts';
-import type { HintPart } from '../../core/hint.ts';
-import { asState, orWithFlag } from '../../core/hint.ts';
 import { untilReplicated } from '../../move/target-waits.ts';
 import { type RestoreFiles, selectionOfStep, type VerifiedFile } from '../../plan/steps/restore-files.ts';
 import { keySlot } from '../../protocol/slots/key-slot.ts';
@@ -159,7 +158,7 @@ function notRestored(differing: LeftKeys, uncompared: LeftKeys, rejected: LeftKe
     ...rejected.lines('have a value that the cluster rejects and were not restored:'),
   ];
   const hasExisting = differing.count + uncompared.count > 0;
-  const hints: (string | HintPart)[] = [];
+  const hints: (string | Remedy)[] = [];
   if (hasExisting)
     hints.push(
       orWithFlag(
@@ -171,7 +170,7 @@ function notRestored(differing: LeftKeys, uncompared: LeftKeys, rejected: LeftKe
     hints.push(
       'A rejected value is malformed, or needs a module or a newer server. To get it, load the file into a server of the version that wrote it.',
     );
-  return new NotRestored(hasExisting ? 'unsafe' : 'failed', lines.join('\n'), {
+  return new NotRestored(hasExisting ? 'unsafe' : 'failed', joinText(lines), {
     reason: hasExisting ? 'keys-exist' : 'failed',
     hint: [asState('All other keys were restored.'), ...hints],
   });

@@ -3,7 +3,7 @@
 import { asFailure } from '../../client/command.ts';
 import type { Context } from '../../context/context.ts';
 import { warning } from '../../context/events.ts';
-import { advice } from '../../core/advice.ts';
+import { advice, say } from '../../core/advice.ts';
 import { counted } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
 import type { KeptCopy } from '../../plan/steps/sentinel-failover.ts';
@@ -41,7 +41,7 @@ export class KeptData {
       const failure = await detaching.then(() => undefined, asFailure);
       if (failure === undefined) this.#detached.push(replica);
       else
-        emit(warning(`trib could not stop ${nameOf(replica)} from copying its master: ${failure.message}`));
+        emit(warning(say`trib could not stop ${nameOf(replica)} from copying its master: ${failure.text}`));
     }
     await this.refuseOverwritten();
   }
@@ -79,7 +79,7 @@ export class KeptData {
   warnOfDetached(): void {
     for (const replica of this.#detached) {
       const { host, port } = replica.address;
-      const message = `trib has detached ${nameOf(replica)} from its master. Unless it is promoted, the Sentinels attach it again after their failover-timeout, which overwrites its keys. Save them now, and copy the RDB file: ${advice`redis-cli -h ${host} -p ${port} save`}`;
+      const message = say`trib has detached ${nameOf(replica)} from its master. Unless it is promoted, the Sentinels attach it again after their failover-timeout, which overwrites its keys. Save them now, and copy the RDB file: ${advice`redis-cli -h ${host} -p ${port} save`}`;
       this.#context.emit(warning(message));
     }
   }

@@ -6,7 +6,7 @@ import type { Peer } from '../../client/peer.ts';
 import { OtherServer } from '../../client/proof.ts';
 import { type StepContext, stillWaiting } from '../../context/context.ts';
 import { warning } from '../../context/events.ts';
-import { advice } from '../../core/advice.ts';
+import { advice, say } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
 import { poll } from '../../core/poll.ts';
 import { withoutFullStop } from '../../core/sentence.ts';
@@ -116,11 +116,11 @@ export class FailoverOrder {
     const [other = this.#sentinels.leader] = this.#sentinels.others;
     if (activity === 'gone')
       throw new TribError('failed', `${leader} has ended during the failover, and trib saw no promotion.`, {
-        hint: `See which server is the master: ${advice`trib check ${nameOf(other)}`}`,
+        hint: say`See which server is the master: ${advice`trib check ${nameOf(other)}`}`,
       });
     const reason = this.#timeoutBefore === undefined ? '' : ', because the replica did not react in time';
     throw new TribError('failed', `${leader} has given up the failover${reason}.`, {
-      hint: `${master} is still the master. See the log of the Sentinel, and ${advice`trib check ${leader}`}`,
+      hint: say`${master} is still the master. See the log of the Sentinel, and ${advice`trib check ${leader}`}`,
     });
   }
 
@@ -181,7 +181,7 @@ export class FailoverOrder {
     if (error === undefined) return;
     const { leader } = this.#sentinels;
     const { host, port } = leader.address;
-    const message = `failover-timeout of ${nameOf(leader)} was not restored: ${withoutFullStop(error.message)}. To restore it, run: ${advice`redis-cli -h ${host} -p ${port} sentinel set ${this.#watched.name} failover-timeout ${this.#timeoutBefore}`}`;
+    const message = say`failover-timeout of ${nameOf(leader)} was not restored: ${withoutFullStop(error.message)}. To restore it, run: ${advice`redis-cli -h ${host} -p ${port} sentinel set ${this.#watched.name} failover-timeout ${this.#timeoutBefore}`}`;
     this.#context.emit(warning(message));
   }
 

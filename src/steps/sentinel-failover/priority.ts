@@ -2,7 +2,7 @@
 
 import type { Peer } from '../../client/peer.ts';
 import { type StepContext, stillWaiting } from '../../context/context.ts';
-import { advice } from '../../core/advice.ts';
+import { advice, say } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
 import { poll } from '../../core/poll.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
@@ -59,7 +59,7 @@ export async function prefer(
         'failed',
         `The Sentinels no longer list ${nameOf(chosen)} as a replica: they may have promoted it themselves.`,
         {
-          hint: `See ${advice`trib check ${nameOf(sentinel)}`}`,
+          hint: say`See ${advice`trib check ${nameOf(sentinel)}`}`,
         },
       );
     priorities.delete(nameOf(chosen));

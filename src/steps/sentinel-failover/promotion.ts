@@ -7,7 +7,7 @@
 import type { Peer } from '../../client/peer.ts';
 import type { Context, StepContext } from '../../context/context.ts';
 import { warningIfAccepted } from '../../context/events.ts';
-import { advice } from '../../core/advice.ts';
+import { type AdvisedCommand, advice, say } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
 import { poll } from '../../core/poll.ts';
 import type { Address } from '../../protocol/text/addresses.ts';
@@ -132,7 +132,7 @@ async function untilCaughtUp(
         const state = behind === undefined ? 'has not synchronized with' : `is ${behind} bytes behind`;
         return new TribError('unsafe', `${nameOf(replica)} ${state} its master.`, {
           reason: 'replica-not-ready',
-          hint: `Nothing was promoted. See ${advice`trib check`} for the reason, or name another replica.`,
+          hint: say`Nothing was promoted. See ${advice`trib check`} for the reason, or name another replica.`,
         });
       },
     });
@@ -142,16 +142,16 @@ async function untilCaughtUp(
 
 function stillUnderWay({ name, master }: WatchedMaster, leader: Peer, isPaused: boolean): TribError {
   const { host, port } = master.address;
-  const cli = (...words: string[]): string => advice`redis-cli -h ${host} -p ${port} ${words}`;
+  const cli = (...words: string[]): AdvisedCommand => advice`redis-cli -h ${host} -p ${port} ${words}`;
   const writes = isPaused
     ? `Writes to ${nameOf(master)} stay paused for ${lastSpanMs / 60_000} minutes, because a promotion would discard them.`
     : `If it does, the writes that ${nameOf(master)} accepts from then on are lost.`;
-  const unpause = isPaused ? ` Only then end the pause: ${cli('client', 'unpause')}` : '';
+  const unpause = isPaused ? say` Only then end the pause: ${cli('client', 'unpause')}` : '';
   return new TribError(
     'timeout',
     `A failover of ${name} is under way: ${nameOf(leader)} has the order, and may still promote a replica. ${writes}`,
     {
-      hint: `End the process of that Sentinel, or wait for it. If a replica has become a master, make the old one follow it: ${cli('replicaof', 'HOST', 'PORT')}.${unpause}`,
+      hint: say`End the process of that Sentinel, or wait for it. If a replica has become a master, make the old one follow it: ${cli('replicaof', 'HOST', 'PORT')}.${unpause}`,
     },
   );
 }

@@ -1,12 +1,13 @@
 /** Changes settings or users on several nodes, undoes all changes if one fails, and saves them otherwise. */
+
 import { asFailure, type Command, ReplyError, refusal } from '../../client/command.ts';
 import { authenticate } from '../../client/login.ts';
 import type { Peer } from '../../client/peer.ts';
 import { untilAppendOnlyFile } from '../../context/append-only-file.ts';
 import { type Context, uninterruptible } from '../../context/context.ts';
 import { warning } from '../../context/events.ts';
+import { asState, joinText, nothingChanged } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
-import { asState, nothingChanged } from '../../core/hint.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 
 export interface Change {
@@ -66,7 +67,7 @@ export async function undoAll(
     if (failure !== undefined) left.add(`Not undone: ${failure.reason}`);
   }
   if (left.size > 0)
-    throw new TribError('failed', [reason, ...left].join('\n'), {
+    throw new TribError('failed', joinText([reason, ...left]), {
       node: formatAddress(culprit.address),
       hint: [asState('The other nodes are as they were.')],
     });
@@ -86,7 +87,7 @@ export async function saveAll(
   const failures = await Promise.all(saves.map(save));
   const reasons = failures.flatMap((failure) => failure?.reason ?? []);
   if (reasons.length === 0) return;
-  throw new TribError('failed', reasons.join('\n'), {
+  throw new TribError('failed', joinText(reasons), {
     hint: [
       asState('The change is in effect, but a node that could not save it will forget it at a restart.'),
     ],

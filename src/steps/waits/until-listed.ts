@@ -14,7 +14,7 @@ import { lineIn, mastersOf, nodeById, viewsOf } from '../../cluster/model/topolo
 import type { Context } from '../../context/context.ts';
 import { note } from '../../context/events.ts';
 import { introduce, type Pair } from '../../context/meets.ts';
-import { advice } from '../../core/advice.ts';
+import { advice, hintText, say } from '../../core/advice.ts';
 import { allEnded } from '../../core/all-ended.ts';
 import { Interrupted } from '../../core/errors.ts';
 import type { Attempt } from '../../core/poll.ts';
@@ -45,9 +45,9 @@ export async function untilListed(nodes: readonly NodeView[], context: Context):
   const reason = typeof obstacle === 'string' ? obstacle : withoutFullStop(obstacle.message);
   const way =
     obstacle instanceof SlotsDenied
-      ? obstacle.hint
-      : `To wait for that: ${advice`trib wait ${seed} --for listed`}`;
-  context.emit(note(`Clients may not find all replicas yet: ${reason}. ${way}`));
+      ? hintText(obstacle.remedies)
+      : say`To wait for that: ${advice`trib wait ${seed} --for listed`}`;
+  context.emit(note(say`Clients may not find all replicas yet: ${reason}. ${way}`));
 }
 
 /**

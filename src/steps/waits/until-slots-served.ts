@@ -9,7 +9,7 @@ import { isAboutToServe, refusals } from '../../cluster/model/readiness.ts';
 import { answeringNodes } from '../../cluster/model/topology.ts';
 import type { StepContext } from '../../context/context.ts';
 import { joinLimits, stillWaiting } from '../../context/context.ts';
-import { advice } from '../../core/advice.ts';
+import { advice, say } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
 import { poll } from '../../core/poll.ts';
 import { takesByForce } from '../../plan/changes.ts';
@@ -40,6 +40,6 @@ export async function untilSlotsServed(context: StepContext): Promise<void> {
   }).finally(() => pool.close());
   if (reason === undefined || signal.aborted) return;
   throw new TribError('timeout', `All slots have a master, but ${reason}.`, {
-    hint: `To wait until it serves: ${advice`trib wait`}`,
+    hint: say`To wait until it serves: ${advice`trib wait`}`,
   });
 }

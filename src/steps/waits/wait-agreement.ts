@@ -19,7 +19,7 @@ import {
 import { DataWait, joinLimit } from '../../context/data-wait/wait.ts';
 import { workerOfPlan } from '../../context/data-wait/workers.ts';
 import { introduce } from '../../context/meets.ts';
-import { advice } from '../../core/advice.ts';
+import { advice, say } from '../../core/advice.ts';
 import { filterAsync } from '../../core/collections.ts';
 import { TribError } from '../../core/errors.ts';
 import type { NodeRef, WaitAgreement } from '../../plan/plan.ts';
@@ -50,7 +50,7 @@ export async function waitAgreement(step: WaitAgreement, context: StepContext): 
   const refuseOutage = watchOutage(context);
   const giveUp = (reason: string) =>
     new TribError('timeout', `The nodes do not agree: ${reason}.`, {
-      hint: `To see the differences, use ${advice`trib check`}.`,
+      hint: say`To see the differences, use ${advice`trib check`}.`,
     });
   return wait.until(giveUp, async (attempt) => {
     const { elapsedMs } = attempt;
@@ -94,7 +94,7 @@ function watchOutage({ plan, pool, clock }: StepContext): (nodes: readonly NodeR
         'timeout',
         `${formatAddress(failed.address)} has failed, and no replica has replaced it.`,
         {
-          hint: `Its slots are not served. See ${advice`trib check`}.`,
+          hint: say`Its slots are not served. See ${advice`trib check`}.`,
         },
       );
   };

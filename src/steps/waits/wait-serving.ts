@@ -8,7 +8,7 @@
 import { refusals } from '../../cluster/model/readiness.ts';
 import type { NodeView } from '../../cluster/model/topology.ts';
 import { type Outcome, type StepContext, waitFor } from '../../context/context.ts';
-import { advice } from '../../core/advice.ts';
+import { advice, say } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
 import type { WaitServing } from '../../plan/plan.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
@@ -18,7 +18,7 @@ import { untilListed } from './until-listed.ts';
 export async function waitServing({ nodes }: WaitServing, context: StepContext): Promise<Outcome> {
   const giveUp = (reason: string) =>
     new TribError('timeout', `The cluster was created, but ${reason}.`, {
-      hint: `To wait until it is available, use ${advice`trib wait`}.`,
+      hint: say`To wait until it is available, use ${advice`trib wait`}.`,
     });
   let ready: readonly NodeView[] = [];
   const outcome = await waitFor(context, giveUp, async () => {

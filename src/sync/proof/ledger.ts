@@ -5,10 +5,10 @@
 
 import { readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
+import { withFlag } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
 import { expectSystemError, unlessSystemError } from '../../core/expected-errors.ts';
 import { reasonOf } from '../../core/file-errors.ts';
-import { withFlag } from '../../core/hint.ts';
 import { makeFolder } from '../../core/make-folder.ts';
 import { systemRandom } from '../../core/random.ts';
 import { hashOfText } from '../../protocol/rdb/fingerprint.ts';

@@ -1,9 +1,8 @@
 /** Counts what a sync would destroy on its target, and names examples. Pure. */
 
+import { type Hint, joinText, orWithFlag, type Text } from '../../core/advice.ts';
 import { counted } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
-import type { Hint } from '../../core/hint.ts';
-import { orWithFlag } from '../../core/hint.ts';
 import { keyLines } from '../../transfer/keys-differ.ts';
 import { nameOfKey } from '../../transfer/live/scope.ts';
 import type { KeyName } from '../../transfer/write/entries.ts';
@@ -26,7 +25,7 @@ export type Loss = keyof typeof texts;
 export const othersWrote = 'Another client has written to the target.';
 
 export class OthersWrote extends TribError {
-  constructor(message: string, hint: Hint, unchanged = false) {
+  constructor(message: Text, hint: Hint, unchanged = false) {
     super('unsafe', message, { reason: 'data-at-risk', hint, unchanged });
   }
 }
@@ -65,13 +64,13 @@ export class Losses {
     return `trib cannot show that nobody else has written to the target.${why}`;
   }
 
-  refusal(heading: string, hint: Hint, { unchanged = false } = {}): TribError {
+  refusal(heading: Text, hint: Hint, { unchanged = false } = {}): TribError {
     const lines = this.#lines((loss, keys) => `The sync would ${texts[loss][0](keys)}:`);
-    return new OthersWrote([heading, ...lines].join('\n'), hint, unchanged);
+    return new OthersWrote(joinText([heading, ...lines]), hint, unchanged);
   }
 
-  get warning(): string {
-    return this.#lines((loss, keys) => `On the target, ${keys} will be ${texts[loss][1]}:`).join('\n');
+  get warning(): Text {
+    return joinText(this.#lines((loss, keys) => `On the target, ${keys} will be ${texts[loss][1]}:`));
   }
 
   #lines(heading: (loss: Loss, keys: string) => string): string[] {
@@ -82,7 +81,6 @@ export class Losses {
   }
 }
 
-export const replaceHint = orWithFlag(
-  'If applications use the target, do not sync again. To give up what they wrote, add --replace-target.',
-  '--replace-target',
-);
+export const replaceAdvice =
+  'If applications use the target, do not sync again. To give up what they wrote, add --replace-target.';
+export const replaceHint = orWithFlag(replaceAdvice, '--replace-target');

@@ -7,6 +7,7 @@ import { ifExpected, ifFailed, ifThrown, NotNow } from '../../client/command.ts'
 import { explains } from '../../cluster/settings/eviction.ts';
 import type { StepContext } from '../../context/context.ts';
 import { warning } from '../../context/events.ts';
+import { joinText } from '../../core/advice.ts';
 import { within } from '../../core/clock.ts';
 import { inChunks } from '../../core/collections.ts';
 import { Interrupted, TribError } from '../../core/errors.ts';
@@ -240,12 +241,12 @@ export class OwnCopies {
     const mayBeEvictions = await hidesEvictions(this.#ends.target).catch(ifFailed(false));
     if (raced.length === 0 && !mayBeEvictions) return error;
     const heading = 'trib has copied these keys at the same moment, and may have overwritten such a write:';
-    const message = [
-      error.message,
+    const message = joinText([
+      error.text,
       ...(raced.length === 0 ? [] : [heading, ...keyLines(raced.map(nameOfKey))]),
       ...(mayBeEvictions ? [evictionsLookAlike] : []),
-    ].join('\n');
-    return new OthersWrote(message, error.parts);
+    ]);
+    return new OthersWrote(message, error.remedies);
   }
 
   #newJudge(isReported?: Excuses['isReported']): Judge {

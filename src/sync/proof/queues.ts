@@ -4,8 +4,8 @@
  */
 
 import { ifFailed, type Reply } from '../../client/command.ts';
+import { joinText, orWithFlag } from '../../core/advice.ts';
 import { counted } from '../../core/counted.ts';
-import { orWithFlag } from '../../core/hint.ts';
 import type { QueueLevel } from '../../protocol/rdb/fingerprint.ts';
 import { parseClients } from '../../protocol/text/client-list.ts';
 import { infoNumber, parseInfo } from '../../protocol/text/info.ts';
@@ -59,7 +59,7 @@ export async function compareLevels(target: DataSet, queues: readonly Queue[]) {
 export function jobsTaken(queues: readonly KeyName[]): OthersWrote {
   const heading = `A worker there has taken jobs from ${counted(queues.length, 'key')} that trib had just written:`;
   return new OthersWrote(
-    [othersWrote, heading, ...keyLines(queues.map(nameOfKey))].join('\n'),
+    joinText([othersWrote, heading, ...keyLines(queues.map(nameOfKey))]),
     orWithFlag(
       'These jobs came from the source, so they may run twice. Stop the workers on the target. To copy the keys again, add --replace-target.',
       '--replace-target',

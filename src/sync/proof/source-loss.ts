@@ -4,10 +4,10 @@
  */
 
 import { namesOf } from '../../cluster/model/topology.ts';
+import { joinText, orWithFlag } from '../../core/advice.ts';
 import { sumOf } from '../../core/collections.ts';
 import { counted } from '../../core/counted.ts';
 import { Interrupted, TribError } from '../../core/errors.ts';
-import { orWithFlag } from '../../core/hint.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import { cutOf, runIdOf } from '../../protocol/text/history.ts';
@@ -83,9 +83,9 @@ export async function refuseSourceLoss(
   if (!states.some((state) => inspected.includes(state)))
     for (const mark of await movedMarks(states.map(markOfFeed), search, states.map(restartOf)))
       found.push(await findSourceLoss(mark, { ...search, isExplained: () => false }));
-  const messages = found.flatMap((lost) => lost?.losses.refusal(lost.cause, '').message ?? []);
+  const messages = found.flatMap((lost) => lost?.losses.refusal(lost.cause, '').text ?? []);
   if (messages.length > 0)
-    throw new TribError('unsafe', messages.join('\n'), { reason: 'data-at-risk', hint: sourceLossHint });
+    throw new TribError('unsafe', joinText(messages), { reason: 'data-at-risk', hint: sourceLossHint });
 }
 
 /** Most keys are gone, and they have not merely expired. */

@@ -4,7 +4,7 @@ import { asFailure, ConnectionLost, ifFailed, NotNow } from '../../client/comman
 import { type Peer, peerOfLine } from '../../client/peer.ts';
 import type { ClientPool } from '../../client/pool.ts';
 import { isFailing } from '../../cluster/model/merge.ts';
-import { advice } from '../../core/advice.ts';
+import { advice, say } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
 import { SLOT_COUNT } from '../../protocol/slots/key-slot.ts';
 import { rangesOf, SlotSet } from '../../protocol/slots/slot-set.ts';
@@ -83,7 +83,7 @@ export async function findInCluster(
         hint: 'Check the address and its port.',
       });
     throw new NotNow(`${SLOT_COUNT - owned.size} slots of the cluster of ${seed} have no master.`, {
-      hint: `See ${advice`trib check ${seed}`}`,
+      hint: say`See ${advice`trib check ${seed}`}`,
     });
   }
   const { node, error } = failure;
@@ -95,7 +95,7 @@ export async function findInCluster(
     askPings(pool.at({ id, address })).catch(ifFailed([])),
   );
   if (ignoresPings((await Promise.all(asking)).flat(), node.id)) throw error;
-  throw new NeedsRoute(error.message, {
+  throw new NeedsRoute(error.text, {
     reason: error.reason,
     node: error.node,
     hint: 'Other nodes are connected to it. Add --proxy, or list a forwarded port for each node.',

@@ -7,8 +7,8 @@ import { ConnectionLost, ifFailed, NotNow } from '../../client/command.ts';
 import { type Peer, replicaAt } from '../../client/peer.ts';
 import type { ClientPool } from '../../client/pool.ts';
 import { describeServer, OtherServer } from '../../client/proof.ts';
+import { orWithFlag, say } from '../../core/advice.ts';
 import type { TribError } from '../../core/errors.ts';
-import { orWithFlag } from '../../core/hint.ts';
 import { type Address, formatAddress, sameAddress } from '../../protocol/text/addresses.ts';
 import { replicationIdsOf } from '../../protocol/text/history.ts';
 import { type InfoFields, infoKeyCount, infoNumber, infoReplicas } from '../../protocol/text/info.ts';
@@ -137,7 +137,7 @@ function aboutMasterOf(replica: Address): (error: unknown) => never {
   return (error) => {
     if (!(error instanceof ConnectionLost)) throw error;
     throw new NeedsRoute(
-      `${formatAddress(replica)} is a replica, and trib needs its master. ${error.message}`,
+      say`${formatAddress(replica)} is a replica, and trib needs its master. ${error.text}`,
       {
         reason: error.reason,
         node: error.node,

@@ -2,7 +2,7 @@
  * Advises the same copy with other databases. Only the command line can print that as a whole command. Pure.
  */
 
-import type { HintPart } from '../../core/hint.ts';
+import type { Remedy } from '../../core/advice.ts';
 
 export interface OtherLine {
   readonly fromDb: number | undefined;
@@ -21,15 +21,15 @@ export interface OtherLine {
  * Returns a hint that advises other databases. Its text is for the library; the CLI shows a whole command
  * instead.
  */
-export function withOtherLine(line: OtherLine, role: HintPart['role'] = 'step'): HintPart {
+export function withOtherLine(line: OtherLine): Remedy {
   const { fromDb, toDb, aim } = line;
   const source = fromDb === undefined ? 'choose no database of the source' : `add --from-db ${fromDb}`;
   const target = toDb === 0 ? 'no database' : `database ${toDb}`;
-  const part = { text: `${aim}, ${source}, and name ${target} of the target.`, role, line };
+  const part = { text: `${aim}, ${source}, and name ${target} of the target.`, line };
   return part;
 }
 
-export function otherLineOf(part: HintPart & { readonly line?: OtherLine }): OtherLine | undefined {
+export function otherLineOf(part: Remedy & { readonly line?: OtherLine }): OtherLine | undefined {
   return part.line;
 }
 

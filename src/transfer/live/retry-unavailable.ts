@@ -28,8 +28,8 @@ export async function retryUnavailable<T>(
     isTemporary,
     giveUp: (error) =>
       error instanceof NotNow
-        ? new TribError('connect', error.message, {
-            hint: error.hint,
+        ? new TribError('connect', error.text, {
+            hint: error.remedies,
             reason: error.reason,
             node: error.node,
           })

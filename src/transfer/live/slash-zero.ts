@@ -5,8 +5,8 @@
 
 import type { TribEvent } from '../../context/events.ts';
 import { note, warning } from '../../context/events.ts';
+import { asAlternative, type Remedy } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
-import type { HintPart } from '../../core/hint.ts';
 import type { Selection } from '../../core/selection.ts';
 import type { OtherLine } from './other-line.ts';
 import { nameDatabases, withOtherLine } from './other-line.ts';
@@ -78,12 +78,11 @@ export function judgeZero(databases: OtherDatabases): ZeroVerdict {
 }
 
 /** The line for database 0 alone comes first, because it cannot harm another database. */
-export function waysToSettleZero({ keepsConsent }: Pick<OtherLine, 'keepsConsent'>): HintPart[] {
+export function waysToSettleZero({ keepsConsent }: Pick<OtherLine, 'keepsConsent'>): Remedy[] {
   return [
     withOtherLine({ aim: 'For database 0 alone', fromDb: 0, toDb: 0, keepsConsent }),
-    withOtherLine(
-      { aim: 'For all databases', fromDb: undefined, toDb: 0, keepsConsent: false },
-      'alternative',
+    asAlternative(
+      withOtherLine({ aim: 'For all databases', fromDb: undefined, toDb: 0, keepsConsent: false }),
     ),
   ];
 }

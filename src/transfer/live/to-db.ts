@@ -1,11 +1,10 @@
 /** Chooses the database of a source whose keys go to the one that the target's URL names. */
 
 import type { NodeClient } from '../../client/node-client.ts';
+import { asAlternative, type Remedy } from '../../core/advice.ts';
 import { minBy } from '../../core/collections.ts';
 import { counted } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
-import type { HintPart } from '../../core/hint.ts';
-import { asAlternative } from '../../core/hint.ts';
 import type { Selection } from '../../core/selection.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import type { DatabaseKeys } from '../../protocol/text/info.ts';
@@ -23,7 +22,7 @@ export function otherDatabase(
   code: 'usage' | 'unsafe',
   message: string,
   line: Omit<OtherLine, 'keepsConsent'>,
-  otherwise: readonly HintPart[] = [],
+  otherwise: readonly Remedy[] = [],
 ): TribError {
   // Advice for database 0 drops flags such as --replace, which the operator gave for the named database.
   const working = withOtherLine({ ...line, keepsConsent: line.toDb !== 0 });

@@ -8,7 +8,7 @@ import type { NodeClient } from '../../client/node-client.ts';
 import { isWaitedFor } from '../../client/waiting.ts';
 import type { Context } from '../../context/context.ts';
 import { outOfMemory } from '../../context/guards/stops.ts';
-import { advice } from '../../core/advice.ts';
+import { advice, say, type Text } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
 import { growing } from '../../core/poll.ts';
 import { type Address, type Credentials, formatAddress } from '../../protocol/text/addresses.ts';
@@ -114,9 +114,9 @@ export function judgeMigrate(reply: Reply, source: Address, target: Address): Mi
  * The hint for a failure that has lasted. It blames the path to the target only if MIGRATE has failed on
  * that.
  */
-export function whatToCheck({ cause }: Error, ifBroken: string): string {
+export function whatToCheck({ cause }: Error, ifBroken: string): Text {
   if (cause instanceof ReplyError && isBroken(cause)) return ifBroken;
-  return `Run ${advice`trib check`} to see which node does not serve, and why.`;
+  return say`Run ${advice`trib check`} to see which node does not serve, and why.`;
 }
 
 /** Error for a temporary failure that has lasted too long. `target`: its address as seen from the source. */
@@ -125,7 +125,7 @@ export function cannotSend(
   target: Address,
   waitedMs: number,
   reason: string,
-  hint: string,
+  hint: Text,
 ): TribError {
   const [from, to] = [source, target].map(formatAddress);
   const waited = Math.round(waitedMs / 1000);

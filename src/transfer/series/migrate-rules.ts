@@ -5,6 +5,7 @@ import type { NodeClient } from '../../client/node-client.ts';
 import type { StepContext } from '../../context/context.ts';
 import { warning } from '../../context/events.ts';
 import type { RulesInTransit } from '../../context/rules-in-transit.ts';
+import { say } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
 import { unavoidable } from '../../core/unavoidable.ts';
 import { crossesSlots } from '../../protocol/modules/compaction.ts';
@@ -60,7 +61,7 @@ async function readRules(
     if (!(error instanceof TribError) || isTemporary(error)) throw error;
     if (!transit.isBlind)
       emit(
-        warning(unavoidable('module-data', `Time series may lose their compaction rules: ${error.message}`)),
+        warning(unavoidable('module-data', say`Time series may lose their compaction rules: ${error.text}`)),
       );
     transit.isBlind = true;
     return [];

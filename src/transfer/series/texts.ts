@@ -1,9 +1,8 @@
 /** Words what happens to compaction rules that a copy cannot keep. Pure. */
 
+import { type Hint, joinText, orWithFlag, type Text } from '../../core/advice.ts';
 import { counted } from '../../core/counted.ts';
 import { escapeKeyFully } from '../../core/escape.ts';
-import type { Hint } from '../../core/hint.ts';
-import { orWithFlag } from '../../core/hint.ts';
 import {
   aggregationOf,
   type CompactionRule,
@@ -15,13 +14,13 @@ import { keyLines } from '../keys-differ.ts';
 export const maxRulesShown = 10;
 
 /** "2 compaction rules FATE:", then the commands that create them, as redis-cli reads them. */
-export function aboutRules(rules: readonly CompactionRule[], fate: string): string {
+export function aboutRules(rules: readonly CompactionRule[], fate: string): Text {
   const commands = rules.slice(0, maxRulesShown).map((rule) => {
     const place = rule.db === 0 ? '' : ` (database ${rule.db})`;
     return `TS.CREATERULE ${quoted(rule.source)} ${quoted(rule.destination)} ${aggregationOf(rule)}${place}`;
   });
   const heading = `${counted(rules.length, 'compaction rule')} ${fate}:`;
-  return [heading, ...keyLines(commands, rules.length)].join('\n');
+  return joinText([heading, ...keyLines(commands, rules.length)]);
 }
 
 function quoted(key: string): string {
@@ -35,7 +34,7 @@ export const missedSamples =
 export function lossesOf(
   rules: readonly CompactionRule[],
   isDumped: boolean,
-): { readonly message: string; readonly remedy: Hint }[] {
+): { readonly message: Text; readonly remedy: Hint }[] {
   const losses = [
     {
       lost: rules.filter(crossesSlots),

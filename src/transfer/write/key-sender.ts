@@ -15,7 +15,7 @@ import {
 import type { Peer } from '../../client/peer.ts';
 import type { StepContext } from '../../context/context.ts';
 import { outOfMemory } from '../../context/guards/stops.ts';
-import { advice } from '../../core/advice.ts';
+import { advice, say } from '../../core/advice.ts';
 import { allEnded } from '../../core/all-ended.ts';
 import { Interrupted, TribError } from '../../core/errors.ts';
 import { type Attempt, poll } from '../../core/poll.ts';
@@ -132,7 +132,7 @@ export class KeySender {
           {
             hint: this.#context.pool.options.standalone
               ? 'The keys that were written stay on the server. Continue when it accepts writes.'
-              : `The keys that were written stay in the cluster. Continue when ${advice`trib check`} reports no errors.`,
+              : say`The keys that were written stay in the cluster. Continue when ${advice`trib check`} reports no errors.`,
           },
         ),
     });

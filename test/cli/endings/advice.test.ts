@@ -1,11 +1,13 @@
 /** Follows the advice on a screen word for word, and finds the job done. */
+
 import { expect, it, onTestFinished } from 'vitest';
 import { commandToContinue } from '../../../src/cli/endings/continuation.ts';
 import type { NextCommand } from '../../../src/core/next.ts';
-import { wordsOfLine } from '../../../src/core/shell-words.ts';
+import { commandLine } from '../../../src/core/render.ts';
 import { keySlot } from '../../../src/protocol/slots/key-slot.ts';
 import { startCluster, type TestNode } from '../../../src/testing/index.ts';
 import { advisedIn } from '../../helpers/programs/advised-commands.ts';
+import { wordsOfLine } from '../../helpers/programs/printed-commands.ts';
 import { expectFailure, type Ran, trib } from '../../helpers/programs/run.ts';
 import { startTrib } from '../../helpers/programs/running-program.ts';
 import { until, untilShown } from '../../helpers/servers/servers.ts';
@@ -202,7 +204,12 @@ it.each([
   ['-p.json', './-p.json'],
   ['plans/-p.json', 'plans/-p.json'],
 ])('The plan %s is advised as an operand, and not as a flag', (file, operand) => {
-  expect(wordsOfLine(commandToContinue('', file, []))).toEqual(['trib', 'apply', operand, '--yes']);
+  expect(wordsOfLine(commandLine(commandToContinue('', file, [])))).toEqual([
+    'trib',
+    'apply',
+    operand,
+    '--yes',
+  ]);
 });
 
 it('A master that has returned empty is not advised to be removed while it has slots', async () => {

@@ -1,9 +1,18 @@
 /** A hint carries the flag that it advises, and the command line turns that into a whole command. */
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { hintWithAccess, type Sides } from '../../../src/cli/access/advised-access.ts';
+import { readerOf, type Sides } from '../../../src/cli/access/advised-access.ts';
 import type { Token } from '../../../src/cli/usage/typed-flags.ts';
-import { asAlternative, type Hint, hintText, orWithFlag, withFlag } from '../../../src/core/hint.ts';
+import {
+  advice,
+  asAlternative,
+  type Hint,
+  hintText,
+  orWithFlag,
+  say,
+  withFlag,
+} from '../../../src/core/advice.ts';
 import { nextCommands } from '../../../src/core/next.ts';
+import { remediesFor, rendered } from '../../../src/core/render.ts';
 import { hideSecrets } from '../../../src/core/secrets.ts';
 
 const [boolean, option] = [{ type: 'boolean' }, { type: 'option' }];
@@ -27,7 +36,7 @@ function sidesOf(line: string, isTranslated = false, user?: string): Sides {
 }
 
 const nextOf = (hint: Hint, sides: Sides) =>
-  nextCommands('Refused.', hintWithAccess(hint, sides)).map(
+  nextCommands('Refused.', remediesFor(readerOf(sides), hint)).map(
     ({ command, alternative }) => `${alternative ? 'or ' : ''}${command.join(' ')}`,
   );
 
@@ -65,16 +74,15 @@ describe('The next command after advice to add a flag', () => {
     const sides = sidesOf('fix a:1');
     expect(nextOf(orWithFlag('Repair it, or add it.', '--tls'), sides)).toEqual(['or trib fix a:1 --tls']);
     expect(nextOf(asAlternative(withFlag('Add it.', '--tls')), sides)).toEqual(['or trib fix a:1 --tls']);
-    expect(nextOf([withFlag('Add it.', '--tls'), 'To continue: `trib resume a:1`'], sides)).toEqual([
-      'trib resume a:1',
-      'or trib fix a:1 --tls',
-    ]);
+    expect(
+      nextOf([withFlag('Add it.', '--tls'), say`To continue: ${advice`trib resume a:1`}`], sides),
+    ).toEqual(['trib resume a:1', 'or trib fix a:1 --tls']);
   });
 });
 
 describe('Advice to add a flag under trib --cluster', () => {
   const textOf = (text: string, flag: string) =>
-    hintText(hintWithAccess(withFlag(text, flag), sidesOf('reshard a:1', true)));
+    rendered(hintText(remediesFor(readerOf(sidesOf('reshard a:1', true)), withFlag(text, flag))));
 
   it('gets the whole command if redis-cli lacks that flag', () => {
     expect(textOf('Empty it first.', '--drain')).toBe(

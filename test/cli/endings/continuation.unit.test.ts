@@ -1,9 +1,11 @@
 import { describe, expect, it } from 'vitest';
-import { commandWithAccess } from '../../../src/cli/access/advised-access.ts';
+import { lineWithAccess } from '../../../src/cli/access/advised-access.ts';
 import { accessOf } from '../../../src/cli/access/connection.ts';
 import { parseCluster } from '../../../src/cli/access/seeds.ts';
 import { commandToContinue } from '../../../src/cli/endings/continuation.ts';
 import { tlsOf } from '../../../src/cli/flags/tls.ts';
+import { advice } from '../../../src/core/advice.ts';
+import { commandLine } from '../../../src/core/render.ts';
 import { itOnPosix } from '../../helpers/programs/posix.ts';
 
 const seeds = '127.0.0.1:7000';
@@ -12,15 +14,15 @@ const flags = { tls: true, insecure: true, cacert: '/my files/ca.crt', sni: 'nod
 describe('the command line to continue', () => {
   itOnPosix('contains the connection flags, quoted for a shell', () => {
     const cluster = { addresses: [], settings: { ...flags, user: "o'neill" } };
-    expect(commandWithAccess(commandToContinue(seeds, undefined, []), { cluster })).toBe(
+    expect(lineWithAccess(commandToContinue(seeds, undefined, []), { cluster })).toBe(
       "trib resume 127.0.0.1:7000 --yes --user 'o'\\''neill' --tls --insecure --cacert '/my files/ca.crt' --sni node",
     );
-    expect(commandToContinue(seeds, 'plan.json', [])).toBe('trib apply plan.json --yes');
+    expect(commandLine(commandToContinue(seeds, 'plan.json', []))).toBe('trib apply plan.json --yes');
   });
 
   it('contains --tls if a URL requested TLS', async () => {
     const { sides } = await accessOf({ insecure: true }, await parseCluster(['rediss://a:1']));
-    expect(commandWithAccess('trib check', sides)).toBe('trib check a:1 --tls --insecure');
+    expect(lineWithAccess(advice`trib check`, sides)).toBe('trib check a:1 --tls --insecure');
   });
 
   it.each([
@@ -39,7 +41,7 @@ describe('the command that releases a locked cluster', () => {
   };
 
   it.each(['old', 'new'])('has the login of that cluster: %s', (host) => {
-    expect(commandWithAccess(`trib sync --from ${host}:1 --release`, sides)).toBe(
+    expect(lineWithAccess(advice`trib sync --from ${host}:1 --release`, sides)).toBe(
       `trib sync --from ${host}:1 --from-user of-${host} --release`,
     );
   });
@@ -59,6 +61,6 @@ describe('--separate-volumes', () => {
     const profile = { name: 'prod', addresses: named.seeds, settings };
     const { connection, sides } = await accessOf({}, { ...named, profile });
     expect(connection.separateVolumes).toBe(true);
-    expect(commandWithAccess('trib check', sides)).toMatch(/^trib check .prod$/);
+    expect(lineWithAccess(advice`trib check`, sides)).toMatch(/^trib check .prod$/);
   });
 });

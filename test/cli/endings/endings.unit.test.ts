@@ -9,7 +9,8 @@ import { shortenLists, withShortLists } from '../../../src/cli/views/long-lists.
 import { paintFor, signsFor } from '../../../src/cli/views/style.ts';
 import { Progress } from '../../../src/cli/views/terminal/progress.ts';
 import type { TribEvent } from '../../../src/context/events.ts';
-import { asState } from '../../../src/core/hint.ts';
+import { advice, asState, joinText, ownLines, say } from '../../../src/core/advice.ts';
+import { rendered } from '../../../src/core/render.ts';
 import { Observed } from '../../../src/engine/outcome/observed.ts';
 import type { TargetFailure } from '../../../src/move/verdict/verdict.ts';
 import { inWords } from '../../../src/move/verdict/words.ts';
@@ -41,9 +42,9 @@ function screenOf({ message, hint }: Words, observed: Observed, sign: string): s
 describe('an ending', () => {
   it('offers a command that gives up work, but not as the next one', () => {
     const hint = [
-      'To undo it: `trib fix a:1 --roll-back`',
+      say`To undo it: ${advice`trib fix a:1 --roll-back`}`,
       asState('Stopped.'),
-      'To continue:\n  `trib resume a:1`',
+      say`To continue:\n  ${advice`trib resume a:1`}`,
     ];
     expect(endingText(arrange('It failed.', hint, state))).toBe(
       'It failed.\nTo undo it: trib fix a:1 --roll-back\nStopped.\nData: Safe.\nNext: To continue:\n  trib resume a:1',
@@ -51,7 +52,11 @@ describe('an ending', () => {
   });
 
   it('keeps the first sentence, the data and the next command on the screen', () => {
-    const ending = arrange(`It failed.${'\nMore.'.repeat(40)}`, 'See `trib check a:1`', state);
+    const ending = arrange(
+      ownLines(`It failed.${'\nMore.'.repeat(40)}`),
+      say`See ${advice`trib check a:1`}`,
+      state,
+    );
     const lines = endingLines(ending, screen, {
       sign: 'x',
       isShortened: false,
@@ -74,8 +79,8 @@ describe('an ending', () => {
       'trib resume a:1',
     ];
     const ending = arrange(
-      'It failed.\nOne.\nTwo.',
-      commands.map((line) => `Run: \`${line}\``).join('\n'),
+      say`It failed.\nOne.\nTwo.`,
+      joinText(commands.map((line) => say`Run: ${advice`${line.split(' ')}`}`)),
       state,
     );
     const lines = endingLines(ending, screen, {
@@ -88,14 +93,14 @@ describe('an ending', () => {
   });
 
   it('keeps every line of a loss', () => {
-    const ending = arrange(`Lost.${'\nMore.'.repeat(40)}`, 'Wait.', state, 'keys-lost');
+    const ending = arrange(ownLines(`Lost.${'\nMore.'.repeat(40)}`), 'Wait.', state, 'keys-lost');
     expect(endingLines(ending, screen, { sign: '', isShortened: false, saveWhole: () => 'f' })).toHaveLength(
       44,
     );
   });
 
   it('leaves nothing out if it cannot be saved', () => {
-    const ending = arrange(`It failed.${'\nMore.'.repeat(40)}`, 'Wait.', state);
+    const ending = arrange(ownLines(`It failed.${'\nMore.'.repeat(40)}`), 'Wait.', state);
     expect(
       endingLines(ending, screen, { sign: '', isShortened: false, saveWhole: () => undefined }),
     ).toHaveLength(44);
@@ -145,7 +150,7 @@ describe('an ending', () => {
 describe('a long list', () => {
   it('of slots becomes its bounds, and goes to a file', () => {
     const text = `Open: ${nameSlots(scattered)}.`;
-    const [short, file = ''] = withShortLists(text, undefined).split('\nFull text: ');
+    const [short, file = ''] = rendered(withShortLists(text, undefined)).split('\nFull text: ');
     expect([short, readFileSync(file, 'utf8')]).toEqual([
       'Open: slots 0-3998 (2000 of these slots).',
       `${text}\n`,
@@ -153,16 +158,17 @@ describe('a long list', () => {
   });
 
   it('of keys takes one line of a terminal, and stays as it is in a pipe', () => {
-    const text = ['Keys:', ...keyLines(['first', 'second', 'third'], 60)].join('\n');
-    expect(shortenLists(text, 32)).toBe('Keys:\n    first, second and 58 more');
-    expect(withShortLists(text, undefined)).toBe(text);
+    const text = joinText(['Keys:', ...keyLines(['first', 'second', 'third'], 60)]);
+    expect(rendered(shortenLists(text, 32))).toBe('Keys:\n    first, second and 58 more');
+    expect(withShortLists(text, undefined)).toEqual(text);
   });
 
   it('is not found in a short one, or in the name of a key', () => {
-    const text = ['Slots 1,3,5,7 have:', ...keyLines([` ${formatRanges(scattered.ranges(), ',')}`])].join(
-      '\n',
-    );
-    expect(withShortLists(text, undefined)).toBe(text);
+    const text = joinText([
+      'Slots 1,3,5,7 have:',
+      ...keyLines([` ${formatRanges(scattered.ranges(), ',')}`]),
+    ]);
+    expect(withShortLists(text, undefined)).toEqual(text);
   });
 });
 

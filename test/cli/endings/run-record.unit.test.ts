@@ -1,12 +1,13 @@
 import { describe, expect, it } from 'vitest';
-import { messageWithAccess, plainMessage } from '../../../src/cli/access/advised-access.ts';
+import { textWithAccess } from '../../../src/cli/access/advised-access.ts';
 import { explain } from '../../../src/cli/endings/explain.ts';
 import { commandsToContinue } from '../../../src/cli/endings/rest.ts';
 import { RunRecord } from '../../../src/cli/endings/run-record.ts';
 import { SavedPlans } from '../../../src/cli/runs/saved-plans.ts';
 import type { Session } from '../../../src/cli/session.ts';
 import { Conflict } from '../../../src/context/jobs/conflict.ts';
-import { TribError } from '../../../src/core/errors.ts';
+import { TribError, wholeHint } from '../../../src/core/errors.ts';
+import { plainText } from '../../../src/core/render.ts';
 import { MoveStopped } from '../../../src/move/stop.ts';
 import { defaultMoveOptions, PLAN_VERSION, type Plan, refTo } from '../../../src/plan/plan.ts';
 import { KeysDiffer } from '../../../src/transfer/keys-differ.ts';
@@ -42,7 +43,7 @@ function hintAfter(error: TribError, isTerminal: boolean): string {
   record.saw({ type: 'planned', plan, topology });
   record.saw({ type: 'step-started', index: 0, count: 1, step });
   const explained = explain(error, { record, session });
-  return plainMessage(messageWithAccess(explained.hint ?? '', session.sides));
+  return plainText(textWithAccess(wholeHint(explained), session.sides));
 }
 
 describe('an operation that ended early', () => {

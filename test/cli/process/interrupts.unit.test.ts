@@ -1,6 +1,7 @@
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { Interrupts } from '../../../src/cli/process/interrupts.ts';
 import type { TribEvent } from '../../../src/context/events.ts';
+import { rendered } from '../../../src/core/render.ts';
 import { output as failover } from '../../../src/operations/failover/lines.ts';
 
 const started = { type: 'step-started', step: { kind: 'failover' } } as TribEvent;
@@ -13,7 +14,7 @@ function saidAfter(...events: TribEvent[]): string[] {
   const interrupts = new Interrupts({
     texts: failover.stop,
     show: (text) => said.push(text),
-    showEnd: (text) => said.push(text),
+    showEnd: (text) => said.push(rendered(text)),
   });
   interrupts.listen();
   for (const event of events) interrupts.saw(event);

@@ -8,6 +8,7 @@ import { checkLines } from '../../../src/cli/views/terminal/health.ts';
 import { infoLines, nodesLines } from '../../../src/cli/views/terminal/nodes.ts';
 import { findProblems } from '../../../src/cluster/findings/health.ts';
 import type { NodeView, Topology } from '../../../src/cluster/model/topology.ts';
+import { plainText, rendered } from '../../../src/core/render.ts';
 import { risksOf } from '../../../src/operations/del-node/plan.ts';
 import { draw } from '../../../src/operations/watch/draw.ts';
 import { stateLine } from '../../../src/operations/watch/json-line.ts';
@@ -43,7 +44,7 @@ it.each([
   ['check-lost-zone', lostZone],
 ])('%s', async (name, topology) => {
   const checked = { topology, findings: findProblems(topology), reports: [], moves: [] };
-  await expectScreen(name, checkLines(checked, terminalFor(topology)));
+  await expectScreen(name, checkLines(checked, terminalFor(topology)).map(plainText));
 });
 
 it('nodes', () => expectScreen('nodes', nodesLines(deadMaster, terminalFor(deadMaster))));
@@ -109,7 +110,9 @@ it('check does not advise starting a pod that has returned with a new ID', () =>
   const topology = sixtyPods({ dead: [58], nameOf: (pod) => `redis-${Math.min(pod, 58)}` });
   const nodes = topology.nodes.map((node) => ({ ...node, address: { ...node.address, port: 7058 } }));
   const [first] = findProblems({ ...topology, nodes });
-  expect(first?.remedies?.map(({ text }) => text)).toEqual([expect.stringContaining('Remove its old ID')]);
+  expect(first?.remedies?.map(({ text }) => rendered(text))).toEqual([
+    expect.stringContaining('Remove its old ID'),
+  ]);
   expect(risksOf([{ kind: 'forget', id: idOf(58), name: '', nodes: [] }], { ...topology, nodes })).toEqual(
     [],
   );

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { hintWithAccess, withAccess } from '../../../src/cli/access/advised-access.ts';
+import { readerOf } from '../../../src/cli/access/advised-access.ts';
 import { arrange } from '../../../src/cli/endings/ending.ts';
 import type { Session } from '../../../src/cli/session.ts';
 import { plainPaint, signsFor } from '../../../src/cli/views/style.ts';
@@ -10,11 +10,13 @@ import { findProblems } from '../../../src/cluster/findings/health.ts';
 import { mergeLikeFindings } from '../../../src/cluster/findings/like-findings.ts';
 import { summarizeMissing } from '../../../src/cluster/model/readiness.ts';
 import type { Topology } from '../../../src/cluster/model/topology.ts';
-import { hintText, inBrief } from '../../../src/core/hint.ts';
+import { adaptedFor } from '../../../src/context/shown-events.ts';
+import { hintText } from '../../../src/core/advice.ts';
+import { plainText, remediesFor, rendered } from '../../../src/core/render.ts';
 import { clusterOn, type Member, topologyOf, viewOf } from '../../helpers/fakes/views.ts';
 
 const session = { width: 80, paint: plainPaint, signs: signsFor({}), isTerminal: true } as Session;
-const sides = { cluster: { addresses: [], settings: { tls: true } } };
+const reader = readerOf({ cluster: { addresses: [], settings: { tls: true } } });
 
 /** 12 shards on the hosts 0 to 2, each replica on the host after its master. The first `elected` shards have failed over. */
 function withoutHosts(lost: readonly number[], elected = 0): Topology {
@@ -51,10 +53,8 @@ function withoutHosts(lost: readonly number[], elected = 0): Topology {
 }
 
 function screenOf(topology: Topology): { rows: number; text: string; next: string } {
-  const lines = checkLines(
-    withAccess({ topology, findings: findProblems(topology), reports: [], moves: [] }, sides),
-    session,
-  );
+  const findings = findProblems(topology).map((one) => adaptedFor(reader, one));
+  const lines = checkLines({ topology, findings, reports: [], moves: [] }, session).map(plainText);
   const text = lines.join(' ').replace(/ +/g, ' ');
   return { rows: lines.length, text, next: text.split('Next, ')[1] ?? '' };
 }
@@ -104,11 +104,16 @@ it('names a shared zone, and merges no finding about data', () => {
 
 it('gives each cause of a refusal its steps, and merges only for terminals', () => {
   const topology = withoutHosts([1], 12);
-  const hint = hintWithAccess(explainInParts(topology, findProblems(topology)), sides);
-  expect(hintText(hint).match(/del-node/g)).toHaveLength(8);
+  const hint = remediesFor(reader, explainInParts(topology, findProblems(topology)));
+  expect(rendered(hintText(hint)).match(/del-node/g)).toHaveLength(8);
   expect(
-    arrange('No.', inBrief(hint), '')
-      .next.join()
+    arrange(
+      'No.',
+      hint.flatMap((remedy) => remedy.brief ?? remedy),
+      '',
+    )
+      .next.map(rendered)
+      .join()
       .match(/NODE --tls/g),
   ).toHaveLength(2);
 });

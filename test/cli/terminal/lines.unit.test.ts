@@ -10,7 +10,10 @@ import { Progress } from '../../../src/cli/views/terminal/progress.ts';
 import { endingOf } from '../../../src/cli/views/terminal/reports.ts';
 import { paragraph } from '../../../src/cli/views/terminal/text.ts';
 import type { Finished } from '../../../src/context/events.ts';
+import { advice, say, type Text } from '../../../src/core/advice.ts';
 import { systemClock } from '../../../src/core/clock.ts';
+import { wholeHint } from '../../../src/core/errors.ts';
+import { asLines, plainText } from '../../../src/core/render.ts';
 import { output as delNodeOutput } from '../../../src/operations/del-node/lines.ts';
 import { planDelNode } from '../../../src/operations/del-node/plan.ts';
 import { output as failoverOutput } from '../../../src/operations/failover/lines.ts';
@@ -30,6 +33,7 @@ const session = {
   connection: {},
   sides: { cluster: { addresses: [], settings: {} } },
   write: (text: string) => written.push(text),
+  print: (...texts: Text[]) => written.push(asLines(texts)),
 } as unknown as Session;
 const finished: Finished = {
   type: 'finished',
@@ -114,14 +118,14 @@ describe('lines on a terminal', () => {
   });
 
   it.each([80, 40])('stay whole in a script or a sentence, at %i columns', (width) => {
-    const { hint = '' } = unknownFormat('/backups/dump.rdb', 99, 'a new type');
+    const hint = wholeHint(unknownFormat('/backups/dump.rdb', 99, 'a new type'));
     const screen = { ...session, width };
     expect(messageLines([hint], '', screen).join('\n')).toMatch(/^ +d=.* --port 6399$/m);
     expect(paragraph(`${'x'.repeat(width - 6)} trib sync --once`, screen)[1]).toBe('trib sync --once');
   });
 
   it('start a new line after a command that ends a sentence', () => {
-    expect(paragraph('Wait: `trib wait`. Or run `trib fix`.', session)).toEqual([
+    expect(paragraph(say`Wait: ${advice`trib wait`}. Or run ${advice`trib fix`}.`, session)).toEqual([
       'Wait: trib wait',
       'Or run trib fix',
     ]);
@@ -146,7 +150,10 @@ describe('the plan to remove a node', () => {
   ])('names the commands that Redis %s gets, in a pipe too', (version, isHard) => {
     const topology = topologyOf(members.map(({ number }) => ({ ...viewOf(number, members), version })));
     const plan = planDelNode(topology, { nodeId: idOf(5), drain: false, options: defaultMoveOptions });
-    for (const text of [removal(5, topology), String(delNodeOutput.pipe?.planned?.(plan, topology))]) {
+    for (const text of [
+      removal(5, topology),
+      String(delNodeOutput.pipe?.planned?.(plan, topology)?.map(plainText)),
+    ]) {
       expect(text).toMatch(/RESET.*KILL.*SAVE.*BGREWRITEAOF.*SAVECONFIG/s);
       expect(text.includes('RESET HARD')).toBe(isHard);
     }

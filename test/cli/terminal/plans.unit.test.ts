@@ -60,7 +60,6 @@ function preflightOf(plan: Plan, topology: Topology): Parameters<typeof prefligh
   const targets = topology.nodes.filter(({ id }) => flows.some(({ target }) => target.id === id));
   return {
     results,
-    routine: results.flatMap(({ message, brief }) => (brief === undefined ? [] : { message, brief })),
     memory: targets.flatMap((node) => {
       const usedBytes = node.view?.memory?.usedBytes;
       if (usedBytes === undefined) return [];

@@ -1,18 +1,21 @@
 import { describe, expect, it } from 'vitest';
-import { withAccess } from '../../../src/cli/access/advised-access.ts';
+import { readerOf } from '../../../src/cli/access/advised-access.ts';
 import type { Settings } from '../../../src/cli/access/settings.ts';
 import { plainPaint, signsFor } from '../../../src/cli/views/style.ts';
 import { type Checked, problemLines, problemsOf } from '../../../src/cli/views/terminal/problems.ts';
 import { findProblems } from '../../../src/cluster/findings/health.ts';
 import type { Topology } from '../../../src/cluster/model/topology.ts';
 import type { MovingSlots } from '../../../src/context/jobs/moving-slots.ts';
+import { adaptedFor } from '../../../src/context/shown-events.ts';
 import { clusterOf, idOf, mastersWith, topologyOf, viewOf } from '../../helpers/fakes/views.ts';
 
 const session = { width: 80, paint: plainPaint, signs: signsFor({}), isTerminal: true };
 
 function linesOf(topology: Topology, moves: readonly MovingSlots[] = [], settings: Settings = {}): string[] {
-  const look: Checked = { topology, findings: findProblems(topology), reports: [], moves };
-  return problemLines(problemsOf(withAccess(look, { cluster: { addresses: [], settings } })), session);
+  const reader = readerOf({ cluster: { addresses: [], settings } });
+  const findings = findProblems(topology).map((one) => adaptedFor(reader, one));
+  const look: Checked = { topology, findings, reports: [], moves };
+  return problemLines(problemsOf(look), session);
 }
 
 /** Opens slots 0 to 99 between the first two masters, except every tenth. */

@@ -8,9 +8,9 @@ import {
   type PathEnd,
   replicationFault,
 } from '../../../src/cluster/addresses/paths.ts';
-import { findProblems } from '../../../src/cluster/findings/health.ts';
 import type { Topology } from '../../../src/cluster/model/topology.ts';
 import { readdressSteps } from '../../../src/plan/steps/readdress.ts';
+import { shownProblems } from '../../helpers/fakes/shown-problems.ts';
 import { clusterOf, threeAndThree, threeMasters, topologyOf, viewOf } from '../../helpers/fakes/views.ts';
 
 const settingsOf = (text: string) =>
@@ -65,7 +65,7 @@ describe('Paths between servers', () => {
   it('explain a replica that tries a former address', () => {
     const source = { host: '10.0.0.1', port: 7001 };
     const replication = { offset: 0, syncing: false, silentSeconds: undefined, source };
-    const findings = findProblems(clusterOf(threeAndThree, { masterLinkUp: false, replication }));
+    const findings = shownProblems(clusterOf(threeAndThree, { masterLinkUp: false, replication }));
     expect(findings.find(({ kind }) => kind === 'replica-without-link')?.cure).toContain('cluster replicate');
   });
 
@@ -76,7 +76,7 @@ describe('Paths between servers', () => {
   ])('judge a replica that tries %s', (_, text, port, isFormer) => {
     const replication = { source: { host: '127.0.0.1', port } };
     const options = { masterLinkUp: false, replication, settings: settingsOf(text) };
-    const findings = findProblems(clusterOf(threeAndThree.slice(0, 4), options));
+    const findings = shownProblems(clusterOf(threeAndThree.slice(0, 4), options));
     const { cure = '' } = findings.find(({ kind }) => kind === 'replica-without-link') ?? {};
     expect(cure.includes('a former address')).toBe(isFormer);
   });
@@ -85,7 +85,7 @@ describe('Paths between servers', () => {
     const settings = settingsOf(
       'port 1, cluster-preferred-endpoint-type hostname, cluster-announce-hostname a',
     );
-    const found = findProblems(clusterOf(threeMasters, { settings })).find(
+    const found = shownProblems(clusterOf(threeMasters, { settings })).find(
       ({ kind }) => kind === 'unusable-address',
     );
     expect(found?.cure).toContain('Set its cluster-announce-hostname');
@@ -93,7 +93,7 @@ describe('Paths between servers', () => {
 
   it('explain a replica without a link', () => {
     const settings = settingsOf('port 0, tls-port 2, tls-cluster yes');
-    const findings = findProblems(
+    const findings = shownProblems(
       clusterOf(threeAndThree, { settings, masterLinkUp: false, version: '7.2.4' }),
     );
     expect(findings.find(({ kind }) => kind === 'replica-without-link')?.cure).toContain(
@@ -112,7 +112,7 @@ describe('Paths between servers', () => {
         { settings },
       ),
     );
-    const found = findProblems(topologyOf(views)).find(({ kind }) => kind === 'unusable-address');
+    const found = shownProblems(topologyOf(views)).find(({ kind }) => kind === 'unusable-address');
     expect(found?.cure).toContain('bind-source-addr');
   });
 });
@@ -138,7 +138,7 @@ describe('Members with several addresses', () => {
 
   it.each(['10.8.0.', 'fd00::', '127.0.1.'])('return from %s to the network of most nodes', (other) => {
     const topology = listing('10.9.0.', other, (viewer, node) => node === 1 && viewer < 6);
-    expect(findProblems(topology)).toMatchObject([{ kind: 'address-mismatch', severity: 'warning' }]);
+    expect(shownProblems(topology)).toMatchObject([{ kind: 'address-mismatch', severity: 'warning' }]);
     expect(readdressSteps(topology)).toMatchObject([{ ip: '10.9.0.1' }]);
   });
 

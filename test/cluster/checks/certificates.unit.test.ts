@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
 import { findExpiringCertificates } from '../../../src/cluster/checks/certificates.ts';
+import { shownFinding } from '../../../src/context/shown-events.ts';
 import { clusterOf, threeMasters } from '../../helpers/fakes/views.ts';
 
 const dayMs = 24 * 3600 * 1000;
@@ -8,7 +9,9 @@ it('advises one path for all nodes only on that condition', () => {
   const topology = clusterOf(threeMasters);
   const certificate = { fromMs: -100 * dayMs, untilMs: dayMs };
   const nodes = topology.nodes.map((node) => ({ ...node, view: node.view && { ...node.view, certificate } }));
-  expect(findExpiringCertificates({ ...topology, nodes }, 0)[0]?.cure).toMatch(/same path: `trib call /);
+  expect(findExpiringCertificates({ ...topology, nodes }, 0).map(shownFinding)[0]?.cure).toMatch(
+    /same path: `trib call /,
+  );
 });
 
 it.each([

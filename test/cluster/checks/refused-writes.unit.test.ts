@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { findProblems } from '../../../src/cluster/findings/health.ts';
+import { shownProblems } from '../../helpers/fakes/shown-problems.ts';
 import { threeMasters, topologyOf, viewOf } from '../../helpers/fakes/views.ts';
 
 const usualSettings = { save: '3600 1', 'stop-writes-on-bgsave-error': 'yes', 'min-replicas-to-write': '0' };
@@ -21,7 +21,7 @@ function found(info: Record<string, string>, settings: Record<string, string> = 
     const asMap = (fields: object): Map<string, string> => new Map(Object.entries(fields));
     return viewOf(number, threeMasters, { info: asMap(its), settings: asMap(set) });
   });
-  return findProblems(topologyOf(views))
+  return shownProblems(topologyOf(views))
     .filter(({ kind }) => kind === 'refuses-writes')
     .map(({ message, severity, cure }) => `${severity}: ${message} ${cure}`);
 }
@@ -36,7 +36,7 @@ describe('findRefusedWrites', () => {
     const views = threeMasters.map(({ number }) =>
       viewOf(number, threeMasters, number === 2 ? { info } : {}),
     );
-    expect(findProblems(topologyOf(views))[0]).toMatchObject({
+    expect(shownProblems(topologyOf(views))[0]).toMatchObject({
       severity,
       message: expect.stringContaining(text),
     });

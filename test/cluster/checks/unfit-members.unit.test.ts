@@ -1,9 +1,9 @@
 /** Checks what is reported about members that could not serve applications as masters. */
 import { describe, expect, it } from 'vitest';
 import { isProtected } from '../../../src/cluster/addresses/protection.ts';
-import { findProblems } from '../../../src/cluster/findings/health.ts';
 import type { NodeView } from '../../../src/cluster/model/topology.ts';
 import { readdressSteps } from '../../../src/plan/steps/readdress.ts';
+import { shownProblems } from '../../helpers/fakes/shown-problems.ts';
 import { clusterOf, threeAndThree, topologyOf, viewOf } from '../../helpers/fakes/views.ts';
 
 const mapOf = (fields: object): Map<string, string> => new Map(Object.entries(fields));
@@ -13,7 +13,7 @@ describe('A replica', () => {
   const failedSave = { info: mapOf({ rdb_last_bgsave_status: 'err' }) };
   const full = { info: mapOf({ used_memory: '2000', maxmemory: '1000' }) };
   const found = (kind: string, replica: Partial<NodeView>, master: Partial<NodeView>) =>
-    findProblems(
+    shownProblems(
       topologyOf(
         threeAndThree.map(({ number }) => ({
           ...viewOf(number, threeAndThree, { settings, info: new Map() }),
@@ -84,7 +84,7 @@ describe('Redis 6 with loopback first in its bind', () => {
     [3, undefined],
     [1, settings],
   ])('is named on %i hosts, and fix is not advised (%#)', (hosts, known) => {
-    const text = JSON.stringify(findProblems(spreadOver(hosts, known)));
+    const text = JSON.stringify(shownProblems(spreadOver(hosts, known)));
     expect(text).toContain('bind begins with');
     expect(text).not.toContain('trib fix');
   });
@@ -94,7 +94,7 @@ describe('Redis 6 with loopback first in its bind', () => {
   });
 
   it('is harmless on hosts of their own, and on loopback', () => {
-    expect(findProblems(spreadOver(6, settings))).toEqual([]);
-    expect(findProblems(clusterOf(threeAndThree, { version, settings }))).toEqual([]);
+    expect(shownProblems(spreadOver(6, settings))).toEqual([]);
+    expect(shownProblems(clusterOf(threeAndThree, { version, settings }))).toEqual([]);
   });
 });

@@ -3,6 +3,9 @@ import { remedyLines } from '../../../src/cli/views/check-lines.ts';
 import type { Finding } from '../../../src/cluster/findings/finding.ts';
 import { findProblems, hasErrors } from '../../../src/cluster/findings/health.ts';
 import type { Topology } from '../../../src/cluster/model/topology.ts';
+import type { ShownFinding } from '../../../src/context/shown-events.ts';
+import { plainText } from '../../../src/core/render.ts';
+import { shownProblems } from '../../helpers/fakes/shown-problems.ts';
 import {
   clusterOf,
   idOf,
@@ -15,10 +18,10 @@ import {
   viewOf,
 } from '../../helpers/fakes/views.ts';
 
-function only(topology: Topology, kind: Finding['kind']): Finding {
-  const found = findProblems(topology).filter((finding) => finding.kind === kind);
+function only(topology: Topology, kind: Finding['kind']): ShownFinding {
+  const found = shownProblems(topology).filter((finding) => finding.kind === kind);
   expect(found).toHaveLength(1);
-  return found[0] as Finding;
+  return found[0] as ShownFinding;
 }
 
 const changed = (number: number, change: Partial<Member>): Member[] =>
@@ -100,7 +103,7 @@ describe('findProblems', () => {
       );
     };
     const replacements = (topology: Topology) =>
-      findProblems(topology)
+      shownProblems(topology)
         .flatMap(({ remedies = [] }) => remedies)
         .flatMap(({ command }) => (command?.includes('replace-node') ? command : []));
 
@@ -177,7 +180,7 @@ describe('a state that passes by itself', () => {
 
 it('prints a shared remedy once', () => {
   const lines = remedyLines(findProblems(clusterOf(threeAndThree, { masterLinkUp: false, info: new Map() })));
-  expect(lines.filter((line) => line.includes('trib wait'))).toHaveLength(1);
+  expect(lines.filter((line) => plainText(line).includes('trib wait'))).toHaveLength(1);
 });
 
 it('accepts the silence of a master that pings rarely', () => {

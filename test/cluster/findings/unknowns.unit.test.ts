@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
-import { findProblems } from '../../../src/cluster/findings/health.ts';
 import { Discovery } from '../../../src/cluster/model/discovery.ts';
 import type { NodeView, Topology } from '../../../src/cluster/model/topology.ts';
 import { planFailover } from '../../../src/operations/failover/plan.ts';
+import { shownProblems } from '../../helpers/fakes/shown-problems.ts';
 import {
   idOf,
   type Member,
@@ -15,7 +15,7 @@ import {
 const at = (number: number) => ({ host: '127.0.0.1', port: 7000 + number });
 
 function remediesOf(topology: Topology, kind: string) {
-  return findProblems(topology).find((finding) => finding.kind === kind)?.remedies ?? [];
+  return shownProblems(topology).find((finding) => finding.kind === kind)?.remedies ?? [];
 }
 
 function failing(members: readonly Member[], isFailing: (number: number) => boolean): Member[] {

@@ -3,6 +3,8 @@ import { remedyLines } from '../../../src/cli/views/check-lines.ts';
 import { findProblems } from '../../../src/cluster/findings/health.ts';
 import type { Refusal } from '../../../src/cluster/model/topology.ts';
 import { outlookOf } from '../../../src/cluster/outages/outlook.ts';
+import { shownFinding } from '../../../src/context/shown-events.ts';
+import { plainText } from '../../../src/core/render.ts';
 import {
   idOf,
   type Member,
@@ -59,7 +61,7 @@ function checked({
   return {
     findings,
     outlook: outlookOf(topology, findings),
-    advice: findings.map(({ cure }) => cure).join(),
+    advice: findings.map((one) => shownFinding(one).cure).join(),
   };
 }
 
@@ -111,7 +113,7 @@ it('advises a wait that outlasts a long node timeout', () => {
 
 it('gives a command once that promotes two replicas', () => {
   expect(
-    remedyLines(checked({ silent: [2, 3] }).findings).filter((line) => line.includes('trib fix')),
+    remedyLines(checked({ silent: [2, 3] }).findings).filter((line) => plainText(line).includes('trib fix')),
   ).toHaveLength(1);
 });
 

@@ -1,6 +1,6 @@
 /** What the tests of running-jobs.*test.ts share. */
 
-import type { TribEvent } from '../../../src/context/events.ts';
+import type { TribEvent } from '../../../src/index.ts';
 import { defaultMoveOptions, reshard } from '../../../src/index.ts';
 import type { Credentials } from '../../../src/protocol/text/addresses.ts';
 import type { Pace } from '../../../src/throttle/pace.ts';

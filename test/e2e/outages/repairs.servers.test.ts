@@ -1,6 +1,7 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
+import { shownEvent } from '../../../src/context/shown-events.ts';
 import { check, defaultMoveOptions, delNode, type Finding, failover, fix } from '../../../src/index.ts';
 import { backup } from '../../../src/operations/backup/run.ts';
 import {
@@ -132,7 +133,7 @@ describeOn(byDefault('bundled', 'redis-server', 'valkey-9'), (engine) => {
     });
     expect(existsSync(options.dir)).toBe(false);
     const events = await eventsOf(backup({ ...options, partial: true }));
-    expect(events).toContainEqual({ type: 'note', severity: 'warning', message });
+    expect(events.map(shownEvent)).toContainEqual({ type: 'note', severity: 'warning', message });
     expect(events.at(-1)).toMatchObject({ ok: true });
   });
 

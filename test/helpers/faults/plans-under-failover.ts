@@ -5,7 +5,7 @@
 
 import { deepEqual, ok } from 'node:assert/strict';
 import { countSlots } from '../../../src/cluster/model/topology.ts';
-import type { TribEvent } from '../../../src/context/events.ts';
+import type { TribEvent } from '../../../src/index.ts';
 import type { Step } from '../../../src/plan/plan.ts';
 import { type NodeLine, parseNodes } from '../../../src/protocol/text/nodes.ts';
 import { lostOf, startWriters } from '../clients/confirmed-writes.ts';

@@ -1,12 +1,12 @@
 /** Finds the commands that a run of trib has advised, and parses each as trib would. */
+
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { stripVTControlCharacters } from 'node:util';
 import { Parser } from '@oclif/core';
 import { isRedisCli, translateRedisCli } from '../../../src/cli/dialects/redis-cli.ts';
 import { translateRedisTrib } from '../../../src/cli/dialects/redis-trib.ts';
-import { adviceIn, isCommandLine } from '../../../src/core/advice.ts';
-import { wordsOfLine } from '../../../src/core/shell-words.ts';
+import { adviceIn, isCommandLine, wordsOfLine } from './printed-commands.ts';
 
 type Flags = Record<string, Record<string, unknown>>;
 

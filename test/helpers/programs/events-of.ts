@@ -1,9 +1,8 @@
 import { expect } from 'vitest';
-import type { TribEvent } from '../../../src/index.ts';
 
-/** Runs an operation of the library to its end. */
-export async function eventsOf(operation: AsyncIterable<TribEvent>): Promise<TribEvent[]> {
-  const events: TribEvent[] = [];
+/** Runs an operation to its end. */
+export async function eventsOf<Event>(operation: AsyncIterable<Event>): Promise<Event[]> {
+  const events: Event[] = [];
   for await (const event of operation) events.push(event);
   return events;
 }

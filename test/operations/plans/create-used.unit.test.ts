@@ -1,9 +1,10 @@
 /** What `create` says about nodes that are in use, and when `--if-not-exists` accepts their cluster. */
 import { describe, expect, it } from 'vitest';
 import { answeringNodes, type NodeView, type Topology } from '../../../src/cluster/model/topology.ts';
+import { nothingChanged } from '../../../src/core/advice.ts';
 import { TribError } from '../../../src/core/errors.ts';
-import { nothingChanged } from '../../../src/core/hint.ts';
 import { seededRandom } from '../../../src/core/random.ts';
+import { rendered } from '../../../src/core/render.ts';
 import { type CreateRequest, castOf } from '../../../src/operations/create/plan.ts';
 import {
   haveNoCluster,
@@ -195,7 +196,7 @@ describe('create on used nodes', () => {
     ]);
     expect(refusal(withView(rest, 2, { keyCount: 1 }))).toMatchObject({
       hint: expect.stringContaining('may have the only copy of their keys'),
-      error: { parts: [{}, { givesUpData: true }] },
+      error: { remedies: [{}, { discards: expect.any(String) }] },
       commands: ['trib check 7001', `${create} --reset`],
     });
   });
@@ -274,7 +275,9 @@ describe('create --if-not-exists', () => {
 
   it('warns of masters with too few replicas and of silent members, and of nothing else', () => {
     const remarks = (cluster: Topology, replicas: number) =>
-      remarksOn(cluster, { ...request, replicas }).map(short);
+      remarksOn(cluster, { ...request, replicas })
+        .map(rendered)
+        .map(short);
     expect([...remarks(healthy, 1), ...remarks(clusterOf(threeMasters), 0)]).toEqual([]);
     expect(remarks(clusterOf(changed(threeAndThree, { number: 6, replicaOf: 1 })), 1)).toEqual([
       'Masters with fewer than 1 replica: 7003.',

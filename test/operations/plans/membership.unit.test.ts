@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { mergeViews } from '../../../src/cluster/model/merge.ts';
 import { type Topology, viewsOf } from '../../../src/cluster/model/topology.ts';
+import { rendered } from '../../../src/core/render.ts';
 import { planAddNode } from '../../../src/operations/add-node/plan.ts';
 import { planDelNode } from '../../../src/operations/del-node/plan.ts';
 import { planDrain } from '../../../src/operations/drain/plan.ts';
@@ -244,9 +245,11 @@ describe('planAddNode', () => {
     expect(whyStale(plan, beside(topology, { number: 9, epoch: 0 }))).toEqual([]);
     expect(whyStale(plan, clusterOf([...threeMasters, { number: 9, replicaOf: 1 }]))).toEqual([]);
     expect(whyStale(plan, topology)[0]).toContain('no longer answers at 127.0.0.1:7009');
-    expect(whyStale(plan, beside(topology, { number: 9 }, { keyCount: 4 })).join()).toContain(
-      'contains 4 keys now',
-    );
+    expect(
+      whyStale(plan, beside(topology, { number: 9 }, { keyCount: 4 }))
+        .map(rendered)
+        .join(),
+    ).toContain('contains 4 keys now');
   });
 });
 
@@ -310,7 +313,7 @@ describe('planReplaceNode', () => {
     expect(whyStale(plan, clusterOf([...others, { number: 1, replicaOf: 9 }, fresh]))).toEqual([]);
     expect(whyStale(plan, clusterOf([...others, fresh]))).toEqual([]);
     const elsewhere = clusterOf([...threeMasters, { number: 9, replicaOf: 2 }]);
-    expect(whyStale(plan, elsewhere).join()).toContain('is a replica of another master now');
+    expect(whyStale(plan, elsewhere).map(rendered).join()).toContain('is a replica of another master now');
   });
 });
 

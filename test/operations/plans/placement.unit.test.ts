@@ -1,5 +1,4 @@
 import { describe, expect, it } from 'vitest';
-import { findProblems } from '../../../src/cluster/findings/health.ts';
 import {
   type ClusterNode,
   replicasOf,
@@ -9,6 +8,7 @@ import {
 import { placeOf, spreadingPromotions } from '../../../src/cluster/placement/master-spread.ts';
 import { seededRandom } from '../../../src/core/random.ts';
 import { planAwayFrom } from '../../../src/operations/failover/plan-places.ts';
+import { shownProblems } from '../../helpers/fakes/shown-problems.ts';
 import { clusterOn } from '../../helpers/fakes/views.ts';
 
 /** Lower is better: zones first, then hosts, then failovers. */
@@ -50,7 +50,7 @@ describe('spreading masters', () => {
 
   it('is advised by check only where it helps', () => {
     const advised = (topology: Topology): string[] =>
-      findProblems(topology).flatMap(({ kind, cure }) =>
+      shownProblems(topology).flatMap(({ kind, cure }) =>
         /trib failover \S+ --spread/.test(cure ?? '') ? [kind] : [],
       );
     expect(advised(clusterOn(crowded))).toEqual(['majority-at-risk']);
@@ -63,7 +63,7 @@ describe('spreading masters', () => {
 
 describe('a majority of masters on one host', () => {
   const curesOf = (shards: number[][]): (string | undefined)[] =>
-    findProblems(clusterOn(shards)).flatMap(({ kind, cure }) => (kind === 'majority-at-risk' ? [cure] : []));
+    shownProblems(clusterOn(shards)).flatMap(({ kind, cure }) => (kind === 'majority-at-risk' ? [cure] : []));
 
   it.each([
     ['there is no replica', [[1], [2], [2]]],

@@ -5,6 +5,7 @@ import type { ClusterNode } from '../../../src/cluster/model/topology.ts';
 import { hasForeignData } from '../../../src/cluster/outages/copies.ts';
 import { planRecovery } from '../../../src/cluster/outages/recovery.ts';
 import { splitFindings } from '../../../src/cluster/outages/split-causes.ts';
+import { shownFinding } from '../../../src/context/shown-events.ts';
 import { planReconnect } from '../../../src/operations/create/plan-rejoin.ts';
 import { recoverySteps } from '../../../src/operations/fix/plan-recovery.ts';
 import { findDataLoss } from '../../../src/plan/data-loss.ts';
@@ -93,7 +94,7 @@ describe.each([
   });
 
   it('is named by check, which advises no command that discards it in silence', () => {
-    const [finding] = splitFindings(topology, planRecovery(topology));
+    const [finding] = splitFindings(topology, planRecovery(topology)).map(shownFinding);
     expect(finding?.message).toContain(said);
     expect(finding?.remedies?.map(({ command }) => command)).toEqual([
       expect.stringMatching(/^trib failover .* --takeover --allow-data-loss$/),

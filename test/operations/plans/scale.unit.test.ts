@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { ClusterNode, Topology } from '../../../src/cluster/model/topology.ts';
 import { divideByWeight } from '../../../src/cluster/placement/new-cluster.ts';
+import { rendered } from '../../../src/core/render.ts';
 import { planScale, type ScaleRequest } from '../../../src/operations/scale/plan.ts';
 import { defaultMoveOptions, type Plan } from '../../../src/plan/plan.ts';
 import { parsePlan, serialisePlan } from '../../../src/plan/plan-file.ts';
@@ -196,7 +197,7 @@ describe('the plan of trib scale', () => {
     const withLast = (slots: string) => clusterOf(mastersWith('0-5460', '5461-9999', '10000-14095', slots));
     const [killed, request] = [withLast(`14096-16383 [14096->-${idOf(2)}]`), { removedIds: [idOf(4)] }];
     expect(slotsAfter(planned(killed, request).plan, killed).sort()).toEqual([5461, 5461, 5462]);
-    expect(planned(withLast('14096-16383'), request).notes).toEqual([
+    expect(planned(withLast('14096-16383'), request).notes.map(rendered)).toEqual([
       expect.stringContaining('trib rebalance'),
     ]);
   });

@@ -1,6 +1,5 @@
 import { describe, expect, it } from 'vitest';
 import { summary } from '../../../src/cli/views/terminal/health.ts';
-import { findProblems } from '../../../src/cluster/findings/health.ts';
 import {
   type ClusterNode,
   nodeById,
@@ -13,6 +12,7 @@ import { seededRandom } from '../../../src/core/random.ts';
 import { limitsOfSpread, planSpreadReplicas } from '../../../src/operations/replicate/plan-spread.ts';
 import { newFollowers, withHeldFollowers } from '../../../src/plan/hold-followers.ts';
 import { mastersLeftAlone } from '../../../src/plan/replica-order.ts';
+import { shownProblems } from '../../helpers/fakes/shown-problems.ts';
 import {
   clusterOf,
   clusterOn,
@@ -200,7 +200,7 @@ describe('spreading replicas', () => {
     ['12 2 31', []],
     ['1234 23 31', []],
   ])('is advised by check for %s: %j', (shards, kinds) => {
-    const advised = findProblems(on(shards)).filter(({ cure }) => cure?.includes('trib replicate'));
+    const advised = shownProblems(on(shards)).filter(({ cure }) => cure?.includes('trib replicate'));
     expect(advised.map(({ kind }) => kind)).toEqual(kinds);
   });
 });

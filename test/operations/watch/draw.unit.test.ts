@@ -3,6 +3,7 @@ import { afterAll, describe, expect, it, vi } from 'vitest';
 import { ShownNames } from '../../../src/cli/views/shown-names.ts';
 import { plainPaint } from '../../../src/cli/views/style.ts';
 import { findProblems } from '../../../src/cluster/findings/health.ts';
+import { advice } from '../../../src/core/advice.ts';
 import { draw, type Frame } from '../../../src/operations/watch/draw.ts';
 import type { Sample } from '../../../src/operations/watch/sampling/sample.ts';
 import { nextState, type WatchState } from '../../../src/operations/watch/sampling/state.ts';
@@ -16,6 +17,7 @@ import {
   viewOf,
 } from '../../helpers/fakes/views.ts';
 import { sampleAt } from '../../helpers/fakes/watch-samples.ts';
+import { wordsOfLine } from '../../helpers/programs/printed-commands.ts';
 
 vi.stubEnv('TZ', 'UTC');
 afterAll(() => {
@@ -199,7 +201,12 @@ describe('text', () => {
 it('keeps an advised command whole on a narrow terminal, and leaves it the rows that it takes', () => {
   const command = `trib fix 127.0.0.1:7001 --tls --cacert '/a  long/${'x'.repeat(40)}'`;
   const [finding] = findProblems(busyDay().topology).filter(({ severity }) => severity === 'error');
-  const findings = [{ ...finding, remedies: [{ action: 'run', text: 'Repair it', command }] }];
+  const findings = [
+    {
+      ...finding,
+      remedies: [{ action: 'run', text: 'Repair it', command: advice`${wordsOfLine(command)}` }],
+    },
+  ];
   const frame = { width: 40, height: 40, scroll: 0, isLive: true };
   const { lines } = draw({ ...busyDay(), findings } as WatchState, frame, plainPaint);
   expect(lines.map((line) => line.trim())).toContain(command);

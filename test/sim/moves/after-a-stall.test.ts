@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import type { TribEvent } from '../../../src/context/events.ts';
+import type { TribEvent } from '../../../src/index.ts';
 import { defaultMoveOptions, reshard } from '../../../src/index.ts';
 import { startTrib } from '../world/trib.ts';
 import { simulated } from '../world/vitest.ts';

@@ -1,8 +1,8 @@
 /** Tests that a refusal names a way on, that this way works, and that it costs no more than the line asked for. */
 import { crc32 } from 'node:zlib';
-import type { Finding } from '../../../src/cluster/findings/finding.ts';
 import type { NextCommand } from '../../../src/core/next.ts';
 import type { Random } from '../../../src/core/random.ts';
+import type { Finding } from '../../../src/index.ts';
 import { Scene } from '../repeats/scene.ts';
 import type { Server } from '../servers/server.ts';
 import { startTrib } from '../world/trib.ts';

@@ -1,9 +1,10 @@
 /** Tests that each remedy of `trib check` for a healthy cluster works, and removes its finding. */
+
 import { crc32 } from 'node:zlib';
-import type { Finding } from '../../../src/cluster/findings/finding.ts';
 import { divideSlots } from '../../../src/cluster/placement/new-cluster.ts';
-import { wordsOfLine } from '../../../src/core/shell-words.ts';
+import type { Finding } from '../../../src/index.ts';
 import { formCluster, type Member } from '../../../src/node/cluster/bus/form.ts';
+import { wordsOfLine } from '../../helpers/programs/printed-commands.ts';
 import { Cluster } from '../servers/cluster.ts';
 import { startTrib } from '../world/trib.ts';
 import { simulate, type World, type WorldOptions } from '../world/world.ts';

@@ -37,8 +37,8 @@ const { sawError, saw } = RunRecord.prototype;
 RunRecord.prototype.sawError = function (thrown) {
   sawError.call(this, thrown);
   if (!(thrown instanceof TribError) || thrown.code === 'usage') return;
-  const { message, parts, data, reason } = explain(thrown, { record: this, session });
-  keep(this, { message, hint: parts }, data?.summary, reason);
+  const { text, remedies, data, reason } = explain(thrown, { record: this, session });
+  keep(this, { message: text, hint: remedies }, data?.summary, reason);
 };
 
 RunRecord.prototype.saw = function (event) {

@@ -1,4 +1,5 @@
 /** Lines about a group of Sentinels for pipes: the result of a check, and the table of nodes. */
+import { hintText, say, type Text } from '../../../core/advice.ts';
 import { counted } from '../../../core/counted.ts';
 import type { GroupFinding } from '../../../sentinel/finding.ts';
 import {
@@ -15,7 +16,7 @@ import { follows } from '../../../sentinel/servers.ts';
 import { labelled } from '../marks.ts';
 import type { Table } from '../table.ts';
 
-export function groupCheckLines(group: Group, findings: readonly GroupFinding[]): string[] {
+export function groupCheckLines(group: Group, findings: readonly GroupFinding[]): Text[] {
   return [
     `>>> Checking the Sentinels (using ${nameOf({ address: group.seed })})`,
     ...group.masters.map((watched) => {
@@ -24,7 +25,7 @@ export function groupCheckLines(group: Group, findings: readonly GroupFinding[])
     }),
     ...findings.flatMap(({ severity, message, cure }) => [
       labelled(severity, message),
-      ...(cure === undefined || severity === 'note' ? [] : [`  ${cure}`]),
+      ...(cure === undefined || severity === 'note' ? [] : [say`  ${hintText(cure, ' ')}`]),
     ]),
     ...(findings.some(({ severity }) => severity !== 'note')
       ? []

@@ -2,6 +2,7 @@
 
 import CliTable from 'cli-table3';
 import { minBy } from '../../../core/collections.ts';
+import { escapeLineEnds } from '../../../core/escape.ts';
 import type { Session } from '../../session.ts';
 import type { Colour } from '../style.ts';
 
@@ -44,7 +45,7 @@ export function columns(given: readonly Column[], { width, paint, names }: Sessi
   for (const row of given[0]?.cells.keys() ?? []) {
     table.push(
       shown.map(({ cells, colour }) => {
-        const cell = cells[row] ?? '';
+        const cell = escapeLineEnds(cells[row] ?? '');
         const used = typeof colour === 'function' ? colour(cell) : colour;
         return used === undefined ? cell : paint(used, cell);
       }),

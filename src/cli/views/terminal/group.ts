@@ -1,5 +1,6 @@
 /** Shows a group of Sentinels on a terminal: its problems, its nodes, and a summary. */
 
+import { describeRemedy, type Text } from '../../../core/advice.ts';
 import { counted } from '../../../core/counted.ts';
 import type { GroupFinding } from '../../../sentinel/finding.ts';
 import type { Group } from '../../../sentinel/group.ts';
@@ -11,11 +12,11 @@ import { stateColour } from './nodes.ts';
 import type { Problem } from './problems.ts';
 
 /** Output of `trib check`. */
-export function groupCheckLines(group: Group, findings: readonly GroupFinding[], session: Session): string[] {
+export function groupCheckLines(group: Group, findings: readonly GroupFinding[], session: Session): Text[] {
   const problems: Problem[] = findings.map(({ severity, message, cure }) => ({
     severity,
     lines: [message],
-    remedies: cure === undefined ? [] : [cure],
+    remedies: cure?.map(describeRemedy) ?? [],
   }));
   return [
     ...spaced(problems, session),

@@ -6,7 +6,7 @@ import { mastersOf, nameOfId, type Topology } from '../../../cluster/model/topol
 import { totalKeys } from '../../../cluster/outages/copies.ts';
 import { countServedSlots, describeImpact } from '../../../cluster/outages/impact.ts';
 import { outlookOf } from '../../../cluster/outages/outlook.ts';
-import { describeRemedy } from '../../../cluster/remedies/remedy.ts';
+import { adviceKey, describeRemedy, say, type Text } from '../../../core/advice.ts';
 import { counted } from '../../../core/counted.ts';
 import { shortList } from '../../../core/short-list.ts';
 import { SLOT_COUNT } from '../../../protocol/slots/key-slot.ts';
@@ -18,7 +18,7 @@ import { paragraph } from './text.ts';
 /** A screen of 24 rows also has the prompt. */
 const maxRows = 23;
 
-export function checkLines(checked: Checked, session: Session): string[] {
+export function checkLines(checked: Checked, session: Session): Text[] {
   const { topology, findings, moves } = checked;
   const problems = problemsOf(checked, session.isTerminal);
   const impact = describeImpact(topology, findings);
@@ -34,10 +34,13 @@ export function checkLines(checked: Checked, session: Session): string[] {
   const healthy = `The cluster is healthy${moves.length > 0 ? '; slots are moving' : ''}`;
   const isMerged = problems.some((problem) => problem.findings?.some(({ merged }) => merged));
   const more = isMerged ? session.paint('dim', ' (trib nodes lists every node)') : '';
-  const end = [verdict(problems, healthy, session) + more, session.paint('dim', `  ${summary(topology)}`)];
+  const end = [
+    say`${verdict(problems, healthy, session)}${more}`,
+    session.paint('dim', `  ${summary(topology)}`),
+  ];
   const next = isMerged && hasErrors(problems) ? nextLines(problems, topology, session, false) : [];
   const whole = [...lines, ...end, ...next];
-  const tight = (all: string[]): string[] => all.filter((line) => line !== '' || !isMerged);
+  const tight = (all: Text[]): Text[] => all.filter((line) => line !== '' || !isMerged);
   const fitting = [whole, tight(whole)].find(({ length }) => length <= maxRows);
   if (fitting !== undefined) return fitting;
   // The first lines scroll off the screen.
@@ -60,7 +63,7 @@ function nextLines(
   const { remedies = [], merged, nodes = [] } = advised[0]?.findings?.[0] ?? {};
   const end = remedies.findIndex(({ alternative, discards }) => alternative || discards !== undefined);
   // Its steps are the last ones already.
-  if (end === -1 && new Set(advised.map((problem) => problem.remedies?.join())).size === 1) return [];
+  if (end === -1 && new Set(advised.map((problem) => adviceKey(problem.remedies))).size === 1) return [];
   const steps = end === -1 ? remedies : remedies.slice(0, end);
   const main = steps.findIndex(({ action }) => action !== 'list' && action !== 'save');
   const shown = withRest || main === -1 ? steps : steps.slice(0, main + 1);
@@ -92,7 +95,7 @@ export function spaced(problems: readonly Problem[], session: Session): string[]
 }
 
 /** `healthy`: the result without errors and warnings. */
-export function verdict(problems: readonly Problem[], healthy: string, session: Session): string {
+export function verdict(problems: readonly Problem[], healthy: string, session: Session): Text {
   const parts = (['error', 'warning'] as const).flatMap((severity) => {
     const { length } = problems.filter((problem) => problem.severity === severity);
     return length === 0 ? [] : session.paint(markColours[severity], counted(length, severity));

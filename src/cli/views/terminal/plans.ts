@@ -3,6 +3,7 @@
 import { countSlots } from '../../../cluster/model/topology.ts';
 import { sumOf } from '../../../core/collections.ts';
 import { counted } from '../../../core/counted.ts';
+import { plainText } from '../../../core/render.ts';
 import { shortList } from '../../../core/short-list.ts';
 import { describeStep, nameOfRef, type Step } from '../../../plan/plan.ts';
 import { countMovedSlots } from '../../../plan/slots-of-plan.ts';
@@ -113,6 +114,6 @@ export function stepText(step: Step): string {
     case 'forget':
       return `remove ${step.name} from the cluster`;
     default:
-      return shortenLists(describeStep(step), undefined);
+      return plainText(shortenLists(describeStep(step), undefined));
   }
 }

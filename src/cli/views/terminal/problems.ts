@@ -16,6 +16,7 @@ import { type OpenSlots, openSlotsIn } from '../../../cluster/slots/open-slots.t
 import type { SlotReport } from '../../../cluster/slots/slot-report.ts';
 import type { RunningJob } from '../../../context/jobs/messages.ts';
 import type { MovingSlots } from '../../../context/jobs/moving-slots.ts';
+import type { Text } from '../../../core/advice.ts';
 import { counted } from '../../../core/counted.ts';
 import { type Severity, severities } from '../../../core/severity.ts';
 import { shortList } from '../../../core/short-list.ts';
@@ -29,7 +30,7 @@ export interface Problem {
   /** The first line is the headline. */
   readonly lines: readonly string[];
   /** Sentences with command lines between backquotes, in the order in which to act. */
-  readonly remedies?: readonly string[];
+  readonly remedies?: readonly Text[];
   readonly findings?: readonly MergedFinding[];
 }
 
@@ -77,7 +78,7 @@ export function problemLines(problems: readonly Problem[], session: Style, withR
   ]);
 }
 
-export function stepLines(remedies: readonly string[], session: Style): string[] {
+export function stepLines(remedies: readonly Text[], session: Style): string[] {
   const sign = session.paint('dim', session.signs.arrow);
   return remedies.flatMap((remedy) => paragraph(remedy, session, { indent: 2, sign }));
 }
@@ -127,7 +128,7 @@ const maxMovesShown = 3;
 function openProblem(
   open: readonly OpenSlots[],
   { topology, reports }: Checked,
-  remedies: readonly string[],
+  remedies: readonly Text[],
 ): Problem {
   const keysIn = new Map(
     reports.flatMap(({ slot, masters }) => masters.map(({ id, keys }) => [`${slot} ${id}`, keys] as const)),

@@ -1,11 +1,10 @@
 /** Shows notes, replies and results on a terminal. */
 
 import type { Finished, TribEvent } from '../../../context/events.ts';
-import { advice } from '../../../core/advice.ts';
-import { pathOperand } from '../../../core/shell-words.ts';
+import { advice, say } from '../../../core/advice.ts';
 import type { Plan } from '../../../plan/plan.ts';
 import { formatAddress } from '../../../protocol/text/addresses.ts';
-import { messageWithAccess } from '../../access/advised-access.ts';
+import { textWithAccess } from '../../access/advised-access.ts';
 import type { Session } from '../../session.ts';
 import type { Output, Settled } from '../output.ts';
 import { duration, notice } from './text.ts';
@@ -16,7 +15,7 @@ export function reportLines(event: TribEvent, session: Session): string[] {
   if (event.type !== 'plan-saved') return [];
   return notice(
     'note',
-    `Saved the plan to ${event.file}. To run it: ${messageWithAccess(advice`trib apply ${pathOperand(event.file)}`, session.sides)}`,
+    say`Saved the plan to ${event.file}. To run it: ${textWithAccess(advice`trib apply ${event.file}`, session.sides)}`,
     session,
   );
 }
@@ -44,5 +43,9 @@ function replyLines(
 
 function replyText(reply: unknown): string {
   if (Array.isArray(reply)) return reply.map(replyText).join('\n');
-  return reply === null ? '(nil)' : String(reply).replaceAll('\r\n', '\n').replace(/\n$/, '');
+  return reply === null
+    ? '(nil)'
+    : String(reply as string)
+        .replaceAll('\r\n', '\n')
+        .replace(/\n$/, '');
 }

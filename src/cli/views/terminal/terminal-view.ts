@@ -5,8 +5,8 @@
 
 import ora, { type Ora } from 'ora';
 import type { Finished, TribEvent } from '../../../context/events.ts';
+import { nothingChanged, type Text } from '../../../core/advice.ts';
 import { systemClock } from '../../../core/clock.ts';
-import { nothingChanged } from '../../../core/hint.ts';
 import type { Timer } from '../../../core/real-time.ts';
 import type { Plan } from '../../../plan/plan.ts';
 import type { Session } from '../../session.ts';
@@ -163,11 +163,11 @@ export class TerminalView implements View {
   }
 
   /** Prints lines above the progress line. */
-  #print(lines: readonly string[]): void {
+  #print(lines: readonly Text[]): void {
     if (lines.length === 0) return;
     const wasSpinning = this.#spinner.isSpinning;
     this.#spinner.stop();
-    this.#session.write(`${lines.join('\n')}\n`);
+    this.#session.print(...lines);
     if (wasSpinning) this.#spinner.start();
   }
 

@@ -1,7 +1,8 @@
 /** Formats text for a terminal: wrapped paragraphs with unbroken command lines, ranges and durations. */
 
-import { advicePattern, isScriptLine } from '../../../core/advice.ts';
+import { isVerbatim, type Line, linesOfText, type Text } from '../../../core/advice.ts';
 import { counted } from '../../../core/counted.ts';
+import { commandLine, plainText } from '../../../core/render.ts';
 import { formatRange, type SlotRange } from '../../../protocol/slots/slot-set.ts';
 import type { Session } from '../../session.ts';
 import { labelled, type Mark, paintedSign, withNames } from '../marks.ts';
@@ -17,30 +18,46 @@ export interface Paragraph {
 /** A command that a sentence only names, such as "trib sync --once", stays on one line too. */
 const namedCommand = String.raw`trib [a-z-]+(?: (?:--|"|HOST:PORT)\S*)+`;
 
-/** Commands are marked with backquotes: shown unbroken and in colour, without the quotes. */
-const pieces = new RegExp(`${advicePattern}(\\S*)|${namedCommand}|\\S+`, 'g');
+const words = new RegExp(`${namedCommand}|\\S+`, 'g');
 
+/** Splits a line into the parts that are not broken. A command has what follows it without a space as its `tail`. */
+function wordsOf(line: Line): { word: string; tail?: string }[] {
+  return line.flatMap((piece, at) => {
+    const next = line[at + 1];
+    if (typeof piece === 'object')
+      return {
+        word: commandLine(piece),
+        tail: typeof next === 'string' ? (plainText(next).split(/\s/, 1)[0] ?? '') : '',
+      };
+    const own = at === 0 ? plainText(piece) : plainText(piece).replace(/^\S+/, '');
+    return (own.match(words) ?? []).map((word) => ({ word }));
+  });
+}
+
+/** Wraps a text. Its commands are shown unbroken and in colour. */
 export function paragraph(
-  text: string,
+  text: Text,
   session: Pick<Session, 'width' | 'paint' | 'names'>,
   options: Paragraph = {},
 ): string[] {
   const { sign = '', indent = 0, colour } = options;
   const margin = ' '.repeat(indent + (sign === '' ? 0 : 2));
-  if (sign === '' && isScriptLine(text)) return [margin + text.trimStart()];
+  const given = linesOfText(session.names?.inText(text) ?? text);
+  if (sign === '' && given.length === 1 && given.every(isVerbatim))
+    return [margin + plainText(text).trimStart()];
   const width = session.width - margin.length;
   const lines: string[] = [];
   let [line, length] = ['', 0];
   let isSentenceOver = false;
-  for (const [word, command, tail = ''] of (session.names?.inText(text) ?? text).matchAll(pieces)) {
+  for (const { word, tail } of given.flatMap(wordsOf)) {
     // Drop the punctuation after a command, or it would be copied with it. What follows gets a line of its own.
-    const shown = command === undefined ? word : command + tail.replace(/^[.,:;]$/, '');
+    const shown = word + (tail ?? '').replace(/^[.,:;]$/, '');
     if (length > 0 && (isSentenceOver || length + 1 + shown.length > width)) {
       lines.push(line);
       [line, length] = ['', 0];
     }
-    isSentenceOver = command !== undefined && tail !== '?';
-    const shownIn = command === undefined ? colour : 'cyan';
+    isSentenceOver = tail !== undefined && tail !== '?';
+    const shownIn = tail === undefined ? colour : 'cyan';
     const painted = shownIn === undefined ? shown : session.paint(shownIn, shown);
     line += (length > 0 ? ' ' : '') + painted;
     length += (length > 0 ? 1 : 0) + shown.length;
@@ -54,8 +71,8 @@ export function paragraph(
 export type Style = Pick<Session, 'isTerminal' | 'width' | 'paint' | 'signs' | 'names'>;
 
 /** A paragraph that begins with the sign of its kind. */
-export function notice(kind: Mark, text: string, session: Style, indent = 0): string[] {
-  if (!session.isTerminal) return [labelled(kind, text)];
+export function notice(kind: Mark, text: Text, session: Style, indent = 0): string[] {
+  if (!session.isTerminal) return plainText(labelled(kind, text)).split('\n');
   return paragraph(withNames(kind, text, session), session, { sign: paintedSign(kind, session), indent });
 }
 

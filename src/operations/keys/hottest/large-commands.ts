@@ -1,9 +1,10 @@
 /** Estimates the traffic of keys from two readings of the logs of large requests and replies, which Valkey has since 8.1. */
+
 import type { NodeClient } from '../../../client/node-client.ts';
 import { type ClusterNode, nameOfNode } from '../../../cluster/model/topology.ts';
 import type { Context } from '../../../context/context.ts';
 import { note, warning } from '../../../context/events.ts';
-import { advice } from '../../../core/advice.ts';
+import { advice, say } from '../../../core/advice.ts';
 import { poll } from '../../../core/poll.ts';
 import { isLoggedArgument, type LoggedCommand, parseCommandLog } from '../../../protocol/text/command-log.ts';
 import { lacksPermission } from '../../../protocol/text/server-replies.ts';
@@ -46,7 +47,7 @@ export async function watchLargeCommands(
     if (first.size === 0) return [];
     emit(
       note(
-        `Reading the logs of large requests and replies. They lack those below commandlog-request-larger-than and commandlog-reply-larger-than, 1 MB by default. To log smaller replies: ${advice`trib config set HOST:PORT commandlog-reply-larger-than 100000`}`,
+        say`Reading the logs of large requests and replies. They lack those below commandlog-request-larger-than and commandlog-reply-larger-than, 1 MB by default. To log smaller replies: ${advice`trib config set HOST:PORT commandlog-reply-larger-than 100000`}`,
       ),
     );
     // Logs that have been empty so far are not worth a wait.

@@ -1,12 +1,12 @@
 /** Chooses how to find the most used keys, and says why a master cannot take part. */
+
 import type { ClientPool } from '../../../client/pool.ts';
 import { type ClusterNode, nameOfNode } from '../../../cluster/model/topology.ts';
 import { redisCli } from '../../../cluster/remedies/remedy.ts';
 import { memoryOf } from '../../../cluster/settings/memory.ts';
-import { inMessage } from '../../../core/advice.ts';
+import { say, type Text } from '../../../core/advice.ts';
 import { minBy } from '../../../core/collections.ts';
 import type { HeatMethod } from '../../../plan/key-reports.ts';
-import type { Unavailable } from '../../../plan/load-reports.ts';
 import { askEachNode, patiently } from '../../../survey/each-node.ts';
 import { askHotkeys, type HotkeysState } from './hotkeys.ts';
 
@@ -14,9 +14,9 @@ export interface Choice {
   /** Undefined if no master offers one. */
   readonly method: HeatMethod | undefined;
   readonly able: readonly ClusterNode[];
-  readonly unavailable: readonly Unavailable[];
+  readonly unavailable: readonly { readonly node: string; readonly reason: Text }[];
   /** The most telling reason among those of `unavailable`. */
-  readonly obstacle?: string;
+  readonly obstacle?: Text;
 }
 
 interface Offer {
@@ -56,14 +56,14 @@ export async function chooseMethod(pool: ClientPool, masters: readonly ClusterNo
   };
 }
 
-function reasonOf({ master, hotkeys, hasLfu }: Offer): string {
+function reasonOf({ master, hotkeys, hasLfu }: Offer): Text {
   const inUse = 'HOTKEYS has a measurement of somebody else, or of a run that was killed.';
-  const [stop, reset] = ['stop', 'reset'].map((word) => inMessage(redisCli(master, 'hotkeys', word)));
+  const [stop, reset] = [redisCli(master, 'hotkeys', 'stop'), redisCli(master, 'hotkeys', 'reset')];
   switch (hotkeys) {
     case 'running':
-      return `${inUse} To end it: ${stop}\nThen, to delete its results: ${reset}`;
+      return say`${inUse} To end it: ${stop}\nThen, to delete its results: ${reset}`;
     case 'finished':
-      return `${inUse} To delete its results: ${reset}`;
+      return say`${inUse} To delete its results: ${reset}`;
     case 'denied':
       return 'HOTKEYS is denied. Give the ACL user +hotkeys.';
     case 'off':

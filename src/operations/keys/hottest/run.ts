@@ -6,9 +6,10 @@ import type { Context } from '../../../context/context.ts';
 import type { TribEvent } from '../../../context/events.ts';
 import { leftOut, note, warning } from '../../../context/events.ts';
 import type { SeededOptions } from '../../../context/options.ts';
+import { say, withFlag } from '../../../core/advice.ts';
 import { formatDuration } from '../../../core/duration.ts';
 import { Interrupted, TribError } from '../../../core/errors.ts';
-import { withFlag } from '../../../core/hint.ts';
+import { rendered } from '../../../core/render.ts';
 import type { HeatMethod, HeavyKey, HotKey, KeyReport } from '../../../plan/key-reports.ts';
 import { keySlot } from '../../../protocol/slots/key-slot.ts';
 import { formatAddress } from '../../../protocol/text/addresses.ts';
@@ -58,7 +59,7 @@ export async function findHottest(context: Running): Promise<KeyReport> {
   if (method === undefined) {
     const hint = `${monitorCost} To sample with it for ${formatDuration(measureMs)}, add --monitor.`;
     if (found.length === 0)
-      throw new TribError('failed', `No master counts the use of its keys for trib. ${obstacle}`, {
+      throw new TribError('failed', say`No master counts the use of its keys for trib. ${obstacle ?? ''}`, {
         hint: withFlag(hint, '--monitor'),
       });
     context.emit(warning(`Only large requests and replies were counted. ${hint}`));
@@ -71,7 +72,10 @@ export async function findHottest(context: Running): Promise<KeyReport> {
     hottest: keys,
     heaviest: hottestOf(byTraffic, hottest).map(heavyKeyOf),
     ...(method && { method }),
-    unavailable: [...unavailable, ...measured.unavailable],
+    unavailable: [...unavailable, ...measured.unavailable].map((one) => ({
+      ...one,
+      reason: rendered(one.reason),
+    })),
   };
 }
 

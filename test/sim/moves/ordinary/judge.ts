@@ -1,6 +1,7 @@
 /** Judges one run of trib on a day without a failure, by its exit code and its events. */
-import type { TribEvent } from '../../../../src/context/events.ts';
+
 import { exitCodes } from '../../../../src/core/errors.ts';
+import type { TribEvent } from '../../../../src/index.ts';
 import type { Exit } from '../../world/world.ts';
 
 /** What has happened since the move began. */
