@@ -8,7 +8,7 @@ import type { Topology } from '../cluster/model/topology.ts';
 import { type Finished, note, type TribEvent, unchanged, warning } from '../context/events.ts';
 import { JobProgress } from '../context/jobs/job-progress.ts';
 import type { SeededOptions } from '../context/options.ts';
-import { adviceKey, paragraphsOf, type Text } from '../core/advice.ts';
+import { adviceKey, ownLines, paragraphsOf, type Text } from '../core/advice.ts';
 import { systemClock } from '../core/clock.ts';
 import { roughly } from '../core/duration.ts';
 import { exitCodes, TribError, textOfError } from '../core/errors.ts';
@@ -123,7 +123,7 @@ export class Runner {
       texts: output.stop,
       show: (text) => {
         this.#view.pause();
-        session.printError(text);
+        session.printError(ownLines(text));
       },
       showEnd: (message) => this.#writeEnding(wordsOfStop(this.#run, this.#record.left, message)),
       beforeExit: (name) => {

@@ -190,7 +190,7 @@ const firewallQuestion: Remedy = {
 export const forwardQuestion: Remedy = {
   text: 'Something accepts connections there, and closes them. Is this the client port? If it is forwarded, is the node behind it running?',
 };
-const closedHandshakeHint: Hint = [forwardQuestion, asAlternative(plainPortHint)];
+const closedHandshakeHint: Hint = [forwardQuestion, plainPortHint];
 
 /** Suggests the bind setting as the cause if a node on another host has refused every connection. */
 export const bindQuestion: Remedy = asAlternative(

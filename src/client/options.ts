@@ -19,6 +19,8 @@ export interface ClientOptions extends ConnectionOptions, LoginOptions, NameOpti
   readonly onlyMembers?: boolean;
   /** The server has no cluster mode, and counts as one master with all slots. The operation sets this. */
   readonly standalone?: boolean | undefined;
+  /** @internal True for the connections to the source of a copy, which has flags of its own. */
+  readonly isOfSource?: boolean | undefined;
   /** Waits for nodes that reply LOADING or BUSY. The operation sets this. */
   readonly waiting?: Waiting | undefined;
   /** Called with the members of the cluster each time trib has read them. */

@@ -193,7 +193,9 @@ export function isTlsFailure({ reason }: TribError): boolean {
 /** Suggests TLS as the cause if a port closes a plain connection without a reply. */
 export const tlsGuess: Remedy = { text: 'If the port is one for TLS, give --tls.' };
 
-export const plainPortHint = 'Is the port one for TLS? Without --tls, trib connects in plain text.';
+export const plainPortHint: Remedy = {
+  text: 'Is the port one for TLS? Without --tls, trib connects in plain text.',
+};
 
 /** Returns OpenSSL's reason, without the location in its source code. */
 function reasonOf(error: unknown): string {

@@ -163,8 +163,8 @@ export function linesOfText(text: Text): readonly Line[] {
 /** The inverse of `linesOfText`. Plain words on one line become a string. */
 export function textOfLines(lines: readonly Line[]): Text {
   const [[first = '', ...rest] = [], ...others] = lines;
-  // A stored string is taken for lines of an earlier release, so one with a foreign line end stays wrapped.
-  return rest.length + others.length === 0 && !(typeof first === 'string' && first.includes('\n'))
+  // A stored string is read as the rendered text of an earlier release, so words that would be misread stay wrapped.
+  return rest.length + others.length === 0 && !(typeof first === 'string' && /[\n`]/.test(first))
     ? first
     : { lines };
 }

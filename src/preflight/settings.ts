@@ -191,5 +191,6 @@ export const savedRule: Rule = {
 
 export const rewriteRule: Rule = {
   name: 'rewrite',
-  judge: ({ rewriteRisks }) => rewriteRisks,
+  judge: ({ rewriteRisks }) =>
+    rewriteRisks?.map(({ outcome, message, remedy }) => ({ outcome, message, remedies: [{ text: remedy }] })),
 };

@@ -8,7 +8,7 @@ import { type Group, nameOf, namesOf, type Server, type WatchedMaster } from './
 export function findMasterNamed(
   { masters, seed }: Group,
   name: string | undefined,
-  flag = '--master',
+  flag: string | null = '--master',
 ): WatchedMaster {
   const names = masters.map((master) => master.name).join(', ');
   const [first, ...others] = name === undefined ? masters : masters.filter((one) => one.name === name);
@@ -17,7 +17,10 @@ export function findMasterNamed(
     throw new TribError('failed', `Sentinel ${nameOf({ address: seed })} watches no master.`);
   if (name === undefined)
     throw new TribError('usage', `The Sentinels watch ${masters.length} masters: ${names}.`, {
-      hint: `Choose one with ${flag} NAME.`,
+      hint:
+        flag === null
+          ? `Use the address of one instead: ${masters.map(({ master }) => nameOf(master)).join(', ')}.`
+          : `Choose one with ${flag} NAME.`,
     });
   throw new TribError('usage', `The Sentinels watch no master named ${quotedInput(name)}.`, {
     hint: `They watch ${names}.`,

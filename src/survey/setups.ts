@@ -123,7 +123,7 @@ export async function requireSetups(
   const lines = unknown.map(({ node, reason }) => `Cannot read ${node}: ${reason}`);
   const remedy = isDenied
     ? 'Check the password and the rights of the user there.'
-    : 'Bring these nodes back first, or the nodes would differ afterwards.';
+    : 'These nodes must answer first, or the nodes would differ afterwards.';
   const skip = nodes.some(({ view }) => view === undefined)
     ? ' To change only the others now, add --skip-unreachable.'
     : '';

@@ -3,6 +3,7 @@
 import type { NodeClient } from '../client/node-client.ts';
 import type { Peer } from '../client/peer.ts';
 import { ClientPool } from '../client/pool.ts';
+import { plainPortHint } from '../client/tls.ts';
 import type { StepContext } from '../context/context.ts';
 import { advice, hintText, mapWords, say, type Text } from '../core/advice.ts';
 import { TribError } from '../core/errors.ts';
@@ -21,7 +22,7 @@ export function poolOfSource(
 ): ClientPool {
   const own = { credentials: sourceCredentials, tls: sourceTls || undefined, proxy: options.sourceProxy };
   return new ClientPool(
-    { ...options, ...own, standalone: false, names: options.names?.ofSource },
+    { ...options, ...own, standalone: false, isOfSource: true, names: options.names?.ofSource },
     clock,
     directory.ofSource,
   );
@@ -36,7 +37,9 @@ export async function masterBehind(
   address: Address,
   name: string | undefined,
 ): Promise<{ readonly server: Peer; readonly name?: string }> {
-  const server = await findServer(pool, address).catch(withPasswordHint);
+  const server = await findServer(pool, address).catch((error: unknown) =>
+    withPasswordHint(withTlsHint(error, pool)),
+  );
   if (isSentinelInfo(server.info)) {
     const group = await surveySentinel(pool, [address]);
     const watched = findMasterNamed(group, name, '--from-master');
@@ -89,6 +92,15 @@ export function hintForSource({ remedies }: TribError): Text {
       .replace('--no-verify-name', '--no-from-verify-name')
       .replaceAll(/--(?=(?:pass|user|tls|cacert|cert|key|sni|verify-name|insecure|proxy)\b)/g, '--from-'),
   );
+}
+
+/** An import has no TLS flags for its source, so leaving out --tls cannot help if the cluster needs it. */
+function withTlsHint(error: unknown, { options }: ClientPool): unknown {
+  if (!(error instanceof TribError) || options.tls === undefined || !error.remedies.includes(plainPortHint))
+    return error;
+  const hint =
+    'An import connects to its source with the TLS settings of the cluster. If the source has no TLS, use trib sync --once.';
+  return new TribError(error.code, error.text, { ...error.asCause, hint });
 }
 
 function withPasswordHint(error: unknown): never {

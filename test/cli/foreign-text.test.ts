@@ -126,3 +126,8 @@ it.each(['-p', '--yes', '-'])('The word %s stays an operand in an advised comman
     expect(words.slice(0, end).filter((one) => one === '--yes' || one === '-p')).toEqual(['--yes']);
   }
 });
+
+it('A missing argument is named in one line', async () => {
+  const { stderr } = await trib(['completion']);
+  expect(stderr.split('\n')[0]).toBe('Missing SHELL (bash|zsh|fish).');
+});

@@ -22,6 +22,8 @@ it.each([
   ['check', 'To repair it: trib fix a:1 --repair', 'Nonexistent flag: --repair'],
   ['check', 'Run `trib fix a:1 --engine slow` first.', 'to be one of'],
   ['check', '  - Remove it.\n      trib del-node a:1 b:2 --join-timeout', 'expects a value'],
+  ['check', 'Stopping.\\x0aPress Ctrl-C again.', 'Stopping.'],
+  ['check', 'See [object Object].', 'object Object'],
   ['check', 'See `trib repair a:1`.', 'there is no command repair'],
   ['check', 'Next: trib --cluster del-node a:1 id --drain', "'--drain'"],
   ['--cluster del-node a:1 id', 'To move them first, add --drain.', 'refuses the advised --drain'],

@@ -3,10 +3,13 @@ import { preflightNotes } from '../../src/cli/views/safety-notes.ts';
 import { explainInParts } from '../../src/cluster/findings/diagnosis.ts';
 import { finding } from '../../src/cluster/findings/finding.ts';
 import { inspect } from '../../src/cluster/remedies/remedy.ts';
-import { asAlternative, hintText } from '../../src/core/advice.ts';
+import { shownResult } from '../../src/context/shown-events.ts';
+import { advice, asAlternative, hintText, say } from '../../src/core/advice.ts';
 import { rendered } from '../../src/core/render.ts';
+import type { Facts } from '../../src/preflight/facts.ts';
 import { refused, unknown } from '../../src/preflight/rule.ts';
 import { refuseObjections } from '../../src/preflight/rules.ts';
+import { rewriteRule } from '../../src/preflight/settings.ts';
 import { clusterOf, threeMasters } from '../helpers/fakes/views.ts';
 
 it.each([
@@ -50,5 +53,13 @@ it('marks findings as states, and their shared remedies as they are meant', () =
     { action: 'inspect', text: 'Start it' },
     { action: 'inspect', text: 'Give it up', discards: 'its keys', alternative: true },
     { text: 'B is down.', isState: true },
+  ]);
+});
+
+it('shows the remedy for a risky CONFIG REWRITE, as a string', () => {
+  const remedy = say`To list them: ${advice`grep -oE ${'^user .*'} ${'a.conf'}`}`;
+  const facts: Partial<Facts> = { rewriteRisks: [{ outcome: 'note', message: 'It repeats lines.', remedy }] };
+  expect(rewriteRule.judge(facts as Facts)?.map(shownResult)).toMatchObject([
+    { remedy: "To list them: `grep -oE '^user .*' a.conf`" },
   ]);
 });

@@ -134,6 +134,9 @@ function flagsOf({ baseFlags, flags }: Command.Class): string[] {
 function withoutFrame(message: string): Text {
   const text = stripVTControlCharacters(message)
     .replace(/^Parsing --\S+\s+/, '')
+    .replace(/^Missing \d+ required args?:\s+(\S+)\s+(\(.*?\))?.*/s, (_, name, choices = '') =>
+      `Missing ${name.toUpperCase()} ${choices}`.trim().concat('.'),
+    )
     .replace(/\s*See more help with --help$/, '')
     .replace(
       wrongChoice,

@@ -5,7 +5,7 @@ import { type Remedy, remediesOf, type Text } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
 import type { Plan } from '../../plan/plan.ts';
 import type { Damage } from './records.ts';
-import { remedySchema, textSchema } from './stored-advice.ts';
+import { messageSchema, remedySchema } from './stored-advice.ts';
 
 export interface ReportedLoss {
   /** False if its run had only doubts. */
@@ -38,5 +38,5 @@ export function lossOfDamage({ is, message, hint }: Damage): ReportedLoss {
 }
 
 export function lossSchema(): v.GenericSchema<unknown, ReportedLoss> {
-  return v.object({ isLost: v.boolean(), message: textSchema(), parts: v.array(remedySchema()) });
+  return v.object({ isLost: v.boolean(), message: messageSchema(), parts: v.array(remedySchema()) });
 }

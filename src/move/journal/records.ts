@@ -10,7 +10,7 @@ import { checks, failureCauses } from '../../plan/reports.ts';
 import type { SlotRange } from '../../protocol/slots/slot-set.ts';
 import type { Reading } from '../../protocol/text/history.ts';
 import type { ServerVersion } from '../../protocol/text/server-replies.ts';
-import { textSchema } from './stored-advice.ts';
+import { hintSchema, messageSchema } from './stored-advice.ts';
 
 /** A server process as trib saw it at one moment, for comparison after a failure. */
 export interface ServerStats extends NodeRef, Reading {
@@ -185,8 +185,8 @@ export function damageSchema(): v.GenericSchema<unknown, Damage> {
     // trib 0.5 wrote these only in words.
     cause: v.fallback(v.picklist(failureCauses), 'target-failed'),
     checked: v.fallback(v.array(v.picklist(checks)), []),
-    message: textSchema(),
-    hint: textSchema(),
+    message: messageSchema(),
+    hint: hintSchema(),
   });
 }
 

@@ -129,7 +129,7 @@ export function refuseNewcomer(topology: Topology, newcomer: Newcomer, master?: 
 function waysForMember(topology: Topology, member: ClusterNode, master: ClusterNode | undefined): Hint {
   const seeds = seedsOf(topology);
   if (member.role !== 'master' || member.slotCount > 0 || master?.id === member.id)
-    return say`To list the nodes of the cluster, use ${advice`trib nodes`}.`;
+    return say`To list the nodes of the cluster, use ${advice`trib nodes ${seeds}`}.`;
   const state = asState('It is a master without slots.');
   if (master === undefined)
     return [state, say`To give it slots: ${advice`trib rebalance ${seeds} --use-empty-masters`}`];

@@ -140,7 +140,7 @@ function notWhole(reasons: readonly string[]): TribError {
     {
       reason: 'cluster-unhealthy',
       hint: orWithFlag(
-        say`Wait until no slots move, or repair the cluster with ${advice`trib fix`}. To save only the available data, add --partial.`,
+        say`If slots are moving, wait until that ends. Otherwise see ${advice`trib check`}. To save only the available data, add --partial.`,
         '--partial',
       ),
     },

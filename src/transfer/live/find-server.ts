@@ -68,7 +68,7 @@ export function sentinelFinder(
   return async (earlier) => {
     const group = await surveySentinel(pool, sentinels);
     if (earlier === undefined) await refuseOtherGroups(pool, group, seeds);
-    const watched = findMasterNamed(group, name, '--from-master');
+    const watched = findMasterNamed(group, name, pool.options.isOfSource ? '--from-master' : null);
     const names = group.sentinels.flatMap(({ id }) => (id === '' ? [] : `${id} ${watched.name}`));
     const server = await findListedServer(pool, group, watched.master, surveyOptions);
     const master = await askMaster(pool, server, false);

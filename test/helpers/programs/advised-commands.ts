@@ -52,7 +52,8 @@ export async function faultOf(words: readonly string[]): Promise<string | undefi
 /** Returns what is wrong with the advice in the output of `trib ...args`. */
 export async function faultsOfAdvice(args: readonly string[], output: string): Promise<string[]> {
   const advised = advisedIn(output);
-  const faults = [];
+  // A text of several lines was taken for plain words, or was put into an ordinary template.
+  const faults = Array.from(output.matchAll(/.{0,40}(?:[a-z][.:]\\x0a[A-Za-z ]|\[object Object\])/g), String);
   for (const line of new Set(advised)) {
     const fault = await faultOf(wordsOfLine(line).slice(1));
     if (fault !== undefined) faults.push(`${line}: ${fault}`);

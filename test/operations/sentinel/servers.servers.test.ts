@@ -36,6 +36,12 @@ describeOn(['redis-server'], (engine) => {
     expect(withoutPasswords(words)).toEqual([...words.slice(0, 4), '***']);
   });
 
+  it('trib keys, which has no flag for the master, advises the addresses', async () => {
+    const { code, stderr } = await trib(['keys', seed]);
+    expect(code).toBe(2);
+    expect(stderr).toMatch(/\nUse the address of one instead: \S+:\d+, \S+:\d+\.\n$/);
+  });
+
   it('trib import finds the master through a Sentinel', async () => {
     await using live = await startCluster(3, { engine: 'redis-server' });
     const master = group.servers[2];

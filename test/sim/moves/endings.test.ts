@@ -177,7 +177,7 @@ it('A target without a replica is to be started again', async () => {
   expect(text).toMatch(/\nNext: \S+ has no replica, .* Start it again/);
   const { stderr } = await startTrib(world(), ['config', 'set', cluster.all[0]?.address ?? '', 'hz', '20'])
     .exited;
-  expect(stderr).toMatch(/\nNext: Bring these nodes back.*\nStart \S+ again, with its data/);
+  expect(stderr).toMatch(/\nNext: These nodes must answer.*\nStart \S+ again, with its data/);
 });
 
 it('The terminal gets the ending although --verbose writes to a file', async () => {
