@@ -12,7 +12,10 @@ const theme = { style: { message: (text: string) => `${text} \x1b[K` } };
 export async function askPassword(question: string, flag: string): Promise<string> {
   // Prompts on standard error, since standard output may be redirected.
   const password = process.stdin.isTTY
-    ? String(await inquire({ type: 'password', message: question, mask: '*', theme }, process.stderr))
+    ? await inquire<string>(
+        { name: 'answer', type: 'password', message: question, mask: '*', theme },
+        process.stderr,
+      )
     : await nextInputLine();
   if (password !== undefined && password !== '') return requireText(password.replace(/\r$/, ''), flag);
   throw new TribError('usage', `${flag} got no password from the terminal or a pipe.`);

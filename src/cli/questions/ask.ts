@@ -32,8 +32,12 @@ export class Asker {
   async confirm(question: string, onPipe = question.replace(/\?$/, ' (yes/no)? ')): Promise<boolean> {
     if (!this.hasPrompts)
       return (this.#session.canAsk ? /^y(?:es)?$/i : /^yes$/).test(await this.line(onPipe, '--yes'));
-    const answer = await inquire({ type: 'confirm', message: printable(question), default: false });
-    return answer === true;
+    return inquire<boolean>({
+      name: 'answer',
+      type: 'confirm',
+      message: printable(question),
+      default: false,
+    });
   }
 
   /** Reads a line as the answer. Throws a TribError ("usage") that names the flag if there is none. */

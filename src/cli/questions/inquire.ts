@@ -1,13 +1,16 @@
 /** Asks one question on a terminal. */
+import type { Answers, DistinctQuestion } from 'inquirer';
 import { nothingChanged } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
 import { paintFor, plainPaint } from '../views/style.ts';
 
+type Question = DistinctQuestion<Answers<'answer'>>;
+
 /** Throws a TribError ("interrupted") after Ctrl-D, which inquirer would wait out for ever. */
-export async function inquire(
-  question: object,
+export async function inquire<Answer>(
+  question: Question,
   output: NodeJS.WriteStream = process.stdout,
-): Promise<unknown> {
+): Promise<Answer> {
   const { argv, env } = process;
   if (paintFor(true, !argv.includes('--no-color'), env) !== plainPaint) return ask(question, output);
   // inquirer has no switch for colours: it paints with util.styleText, which obeys this variable first.
@@ -21,7 +24,7 @@ export async function inquire(
   }
 }
 
-async function ask(question: object, output: NodeJS.WriteStream): Promise<unknown> {
+async function ask<Answer>(question: Question, output: NodeJS.WriteStream): Promise<Answer> {
   const { inquirer } = await import('./inquirer.ts');
   const { stdin } = process;
   const ended = new AbortController();
@@ -32,8 +35,7 @@ async function ask(question: object, output: NodeJS.WriteStream): Promise<unknow
   stdin.on('keypress', onKey);
   try {
     const prompt = inquirer.createPromptModule({ output, signal: ended.signal });
-    const answers = await prompt([{ ...question, name: 'answer' } as never]);
-    return Reflect.get(answers, 'answer');
+    return (await prompt<Answers<'answer'>>([question])).answer;
   } catch (error) {
     throw ended.signal.aborted ? new TribError('interrupted', nothingChanged) : error;
   } finally {

@@ -17,8 +17,11 @@ export async function askForText(
   echoOf?: (text: string, isFinal: boolean) => string,
 ): Promise<string> {
   const validate = async (text: string): Promise<string | true> => (await problemWith(text.trim())) ?? true;
-  const transformer = echoOf && ((text: string, { isFinal }: { isFinal: boolean }) => echoOf(text, isFinal));
-  return String(await inquire({ type: 'input', message: printable(question), validate, transformer })).trim();
+  const echo = echoOf && {
+    transformer: (text: string, { isFinal }: { isFinal: boolean }) => echoOf(text, isFinal),
+  };
+  const message = printable(question);
+  return (await inquire<string>({ name: 'answer', type: 'input', message, validate, ...echo })).trim();
 }
 
 /** Shows a list on a terminal. The row with the value `preselected` is highlighted, or else the first. */
@@ -27,7 +30,7 @@ export async function askForOne(
   choices: readonly Choice[],
   preselected?: string,
 ): Promise<string> {
-  return String(await inquire({ type: 'select', ...listOf(question, choices), default: preselected }));
+  return inquire<string>({ type: 'select', ...listOf(question, choices), default: preselected });
 }
 
 /** Shows a list on a terminal until `problemWith` accepts the marked values. */
@@ -36,20 +39,19 @@ export async function askForSome(
   choices: readonly Choice[],
   problemWith: (values: readonly string[]) => string | undefined,
 ): Promise<string[]> {
-  const validate = (marked: readonly Choice[]): string | true =>
-    problemWith(marked.map(({ value }) => value)) ?? true;
-  const answer = await inquire({ type: 'checkbox', ...listOf(question, choices), validate });
-  return Array.isArray(answer) ? answer.map(String) : [];
+  const validate = (marked: readonly { value: unknown }[]): string | true =>
+    problemWith(marked.map(({ value }) => String(value))) ?? true;
+  return inquire<string[]>({ type: 'checkbox', ...listOf(question, choices), validate });
 }
 
 /** With its question and the earlier answers, a list of this length fits on 24 lines. */
 const pageSize = 15;
 
-function listOf(question: string, choices: readonly Choice[]): object {
+function listOf(question: string, choices: readonly Choice[]) {
   const shown = choices.map(({ name, short = name, value }) => ({
     name: printable(name),
     short: printable(short),
     value,
   }));
-  return { message: printable(question), choices: shown, pageSize };
+  return { name: 'answer' as const, message: printable(question), choices: shown, pageSize };
 }
