@@ -65,7 +65,14 @@ const library = await build({
 await build({ ...shared, ...commonJs, entryPoints: api, outdir: `${outdir}/cjs` });
 
 // These packages are bundled, because their many small files load slowly.
-const esModules = ['ora', 'fast-string-width', 'inquirer'];
+const esModules = [
+  'ora',
+  'fast-string-truncated-width',
+  'fast-string-width',
+  'fast-wrap-ansi',
+  'inquirer',
+  'pretty-ms',
+];
 const programs = await buildPrograms(
   `${outdir}/programs`,
   external.filter((name) => !esModules.includes(name)),

@@ -8,6 +8,7 @@ import { rendered } from '../../core/render.ts';
 import type { Unavailable } from '../../plan/load-reports.ts';
 import { readerOf } from '../access/advised-access.ts';
 import { type Session, writeJson } from '../session.ts';
+import { cut } from './cut.ts';
 import { eventLine } from './data.ts';
 import { marked } from './marks.ts';
 import type { EventOf } from './output.ts';
@@ -50,7 +51,7 @@ export function tableOf(table: readonly Column[], session: Session): string[] {
 
 /** For a cell of a terminal's table. */
 export function shortened(text: string, width: number, { isTerminal }: Session): string {
-  return isTerminal && text.length > width ? `${text.slice(0, width - 3)}...` : text;
+  return isTerminal ? cut(text, width, '...') : text;
 }
 
 /** The line below a table that lacks `count` rows. */

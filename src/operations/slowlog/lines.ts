@@ -1,6 +1,7 @@
 /** The table of `trib slowlog`. Pipes get milliseconds and seconds as plain numbers. */
 import type { Session } from '../../cli/session.ts';
 import { moreRows, noRows, shortened, tableOf } from '../../cli/views/report.ts';
+import { duration } from '../../cli/views/terminal/text.ts';
 import { counted } from '../../core/counted.ts';
 import { roughly } from '../../core/duration.ts';
 import type { SlowCommand, SlowlogReport } from '../../plan/load-reports.ts';
@@ -11,7 +12,7 @@ export function slowlogLines({ sums: commands, unavailable }: SlowlogReport, ses
   if (commands.length === 0) return noRows('No slow commands.', unavailable);
   const { isTerminal } = session;
   const rows = commands.slice(0, maxRows);
-  const time = (ms: number): string => (isTerminal ? duration(ms) : ms.toFixed(1));
+  const time = (ms: number): string => (isTerminal ? duration(ms, true) : ms.toFixed(1));
   // On a pipe, each cell is one word.
   const more = (count: number): string => (isTerminal ? ` and ${count} more` : `+${count}`);
   const first = (names: readonly string[]): string =>
@@ -46,8 +47,4 @@ export function slowlogLines({ sums: commands, unavailable }: SlowlogReport, ses
 
 function titleOf({ command, key }: SlowCommand): string {
   return key === null ? command : `${command} ${key}`;
-}
-
-function duration(ms: number): string {
-  return ms < 1000 ? `${ms.toFixed(ms < 10 ? 1 : 0)} ms` : `${(ms / 1000).toFixed(1)} s`;
 }

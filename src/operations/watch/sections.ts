@@ -10,20 +10,11 @@ import type { RunningJob } from '../../context/jobs/messages.ts';
 import { byteCount } from '../../core/byte-count.ts';
 import { sumOf } from '../../core/collections.ts';
 import { counted } from '../../core/counted.ts';
+import { roughly } from '../../core/duration.ts';
 import { type Group, namesOf } from '../../sentinel/group.ts';
 import type { MoveState } from './sampling/moves.ts';
 import type { WatchState } from './sampling/state.ts';
-import {
-  duration,
-  type Line,
-  type Naming,
-  type Piece,
-  padEnd,
-  padStart,
-  short,
-  timeOfDay,
-  wrap,
-} from './text.ts';
+import { type Line, type Naming, type Piece, padEnd, padStart, short, timeOfDay, wrap } from './text.ts';
 
 const widestEndOfMove = 24;
 
@@ -119,7 +110,7 @@ function timeOfMoves({ jobs, moves }: WatchState): Line {
   const running = moves.filter(({ slots, isStalled }) => slots > 0 && !isStalled);
   const seconds = running.flatMap(({ secondsLeft }) => secondsLeft ?? []);
   if (seconds.length === 0 || jobs.some(({ slots }) => slots.total > 0)) return [];
-  return [`  ${duration(Math.max(...seconds))} left for the slots in progress`];
+  return [`  ${roughly(1000 * Math.ceil(Math.max(...seconds)))} left for the slots in progress`];
 }
 
 function progressOfJob({ slots, keys, keysPerSecond, limits, givesWayOn, host, pid }: RunningJob): string {
@@ -128,7 +119,7 @@ function progressOfJob({ slots, keys, keysPerSecond, limits, givesWayOn, host, p
   return [
     `${slots.done} of ${counted(slots.total, 'slot')}`,
     keys.total === null ? `${short(keys.done)} keys` : `${short(keys.done)} of ${short(keys.total)} keys`,
-    ...(left === undefined || limits.paused ? [] : [`${duration(left)} left`]),
+    ...(left === undefined || limits.paused ? [] : [`${roughly(1000 * Math.ceil(left))} left`]),
     limits.paused ? 'paused' : `${short(keysPerSecond)} keys/s`,
     ...(givesWayOn.length === 0 || limits.paused ? [] : ['throttled']),
     ...(limits.keysPerSecond === null ? [] : [`at most ${short(limits.keysPerSecond)} keys/s`]),

@@ -1,5 +1,7 @@
 /** Formats text for the watch: coloured lines cut to the width of the terminal, and short numbers. */
 import stringWidth from 'fast-string-width';
+import { wrapAnsi } from 'fast-wrap-ansi';
+import { cut } from '../../cli/views/cut.ts';
 import type { Colour, Paint } from '../../cli/views/style.ts';
 
 /** A piece of a line, optionally with a colour. A "whole" piece is not cut: the terminal wraps it. */
@@ -9,29 +11,12 @@ export type Line = readonly Piece[];
 /** Replaces the addresses of nodes in a text by the names to show. */
 export type Naming = (text: string) => string;
 
-const ellipsis = '…';
-
-const graphemes = new Intl.Segmenter('en');
-
 /** The number of rows that a line takes on a terminal. */
 export function rowsOf(line: Line, width: number): number {
   if (!line.some((piece) => piece[0] === 'whole')) return 1;
   return Math.ceil(
     stringWidth(line.map((piece) => (typeof piece === 'string' ? piece : piece[1])).join('')) / width,
   );
-}
-
-/** Cuts the text to `width` columns; wide characters take two. */
-export function cut(text: string, width: number): string {
-  if (stringWidth(text) <= width) return text;
-  if (width < 1) return '';
-  let [shown, left] = ['', width - 1];
-  for (const { segment } of graphemes.segment(text)) {
-    left -= stringWidth(segment);
-    if (left < 0) break;
-    shown += segment;
-  }
-  return shown + ellipsis;
 }
 
 /** Cuts the line to `width` columns and replaces control characters with spaces. */
@@ -51,14 +36,8 @@ export function render(line: Line, width: number, paint: Paint): string {
 
 /** Wraps the text to at most `most` lines. The last one contains the rest and may be too long. */
 export function wrap(text: string, width: number, most: number): string[] {
-  const lines: string[] = [];
-  for (const word of text.split(' ')) {
-    const last = lines.at(-1);
-    const longer = `${last} ${word}`;
-    if (last === undefined || (stringWidth(longer) > width && lines.length < most)) lines.push(word);
-    else lines[lines.length - 1] = longer;
-  }
-  return lines;
+  const lines = wrapAnsi(text, width).split('\n');
+  return lines.length <= most ? lines : [...lines.slice(0, most - 1), lines.slice(most - 1).join(' ')];
 }
 
 export function padEnd(text: string, width: number): string {
@@ -81,13 +60,6 @@ export function short(count: number): string {
     unit++;
   }
   return `${unit === 0 || value >= 99.95 ? Math.round(value) : value.toFixed(1)}${units[unit]}`;
-}
-
-/** "8 s", "12 min", "3 h 20 min" */
-export function duration(seconds: number): string {
-  if (seconds < 90) return `${Math.ceil(seconds)} s`;
-  const minutes = Math.round(seconds / 60);
-  return minutes < 90 ? `${minutes} min` : `${Math.floor(minutes / 60)} h ${minutes % 60} min`;
 }
 
 /** Local time: "16:40:02" */

@@ -156,7 +156,7 @@ export function steady(
     .replace(/^. ([█░]+) +(\d+%.*)$/gm, (_, bar: string, words: string) => {
       const known = words
         .replace(/[\d.]+[kM]?/g, 'N')
-        .replace(/(?:N h |N min )?N s left$|N h N min left$/, 'N s left');
+        .replace(/(?:N h |N min )?N s left$|(?:N h )?N (?:h|min) left$/, 'N s left');
       return `- ${'█'.repeat(bar.length)} ${known}`;
     });
 }

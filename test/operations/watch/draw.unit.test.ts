@@ -1,5 +1,6 @@
 import stringWidth from 'fast-string-width';
 import { afterAll, describe, expect, it, vi } from 'vitest';
+import { cut } from '../../../src/cli/views/cut.ts';
 import { ShownNames } from '../../../src/cli/views/shown-names.ts';
 import { plainPaint } from '../../../src/cli/views/style.ts';
 import { findProblems } from '../../../src/cluster/findings/health.ts';
@@ -7,7 +8,7 @@ import { advice } from '../../../src/core/advice.ts';
 import { draw, type Frame } from '../../../src/operations/watch/draw.ts';
 import type { Sample } from '../../../src/operations/watch/sampling/sample.ts';
 import { nextState, type WatchState } from '../../../src/operations/watch/sampling/state.ts';
-import { cut, short } from '../../../src/operations/watch/text.ts';
+import { short } from '../../../src/operations/watch/text.ts';
 import {
   clusterOf,
   idOf,

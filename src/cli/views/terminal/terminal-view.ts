@@ -10,6 +10,7 @@ import { systemClock } from '../../../core/clock.ts';
 import type { Timer } from '../../../core/real-time.ts';
 import type { Plan } from '../../../plan/plan.ts';
 import type { Session } from '../../session.ts';
+import { cut } from '../cut.ts';
 import { marked } from '../marks.ts';
 import { type EventOf, linesFor, type Output, type Settled, type View } from '../output.ts';
 import { costNotes } from '../safety-notes.ts';
@@ -178,8 +179,7 @@ export class TerminalView implements View {
     const room = this.#session.width - 3;
     // Progress lines already fit, and their colour codes must not be cut.
     const shown = printable(this.#session.names?.inText(text) ?? text);
-    this.#spinner.text =
-      shown.includes('\u001b') || shown.length <= room ? shown : `${shown.slice(0, room - 1)}…`;
+    this.#spinner.text = shown.includes('\u001b') ? shown : cut(shown, room);
     if (!this.#spinner.isSpinning) this.#spinner.start();
   }
 }

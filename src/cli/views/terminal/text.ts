@@ -1,5 +1,6 @@
 /** Formats text for a terminal: wrapped paragraphs with unbroken command lines, ranges and durations. */
 
+import prettyMs from 'pretty-ms';
 import { isVerbatim, type Line, linesOfText, type Text } from '../../../core/advice.ts';
 import { counted } from '../../../core/counted.ts';
 import { commandLine, plainText } from '../../../core/render.ts';
@@ -34,7 +35,10 @@ function wordsOf(line: Line): { word: string; tail?: string }[] {
   });
 }
 
-/** Wraps a text. Its commands are shown unbroken and in colour. */
+/**
+ * Wraps a text. Its commands are shown unbroken and in colour. wrap-ansi would normalize their Unicode, and so change
+ * the keys and paths in them.
+ */
 export function paragraph(
   text: Text,
   session: Pick<Session, 'width' | 'paint' | 'names'>,
@@ -88,12 +92,16 @@ export function capital(text: string): string {
   return text.charAt(0).toUpperCase() + text.slice(1);
 }
 
-/** "0.8 s", "2 min 5 s", "3 h 20 min" */
-export function duration(ms: number): string {
-  const seconds = ms / 1000;
-  if (seconds < 9.95) return `${seconds.toFixed(1)} s`;
-  const whole = Math.round(seconds);
-  if (whole < 60) return `${whole} s`;
-  if (whole < 3600) return `${Math.floor(whole / 60)} min ${whole % 60} s`;
-  return `${Math.floor(whole / 3600)} h ${Math.floor((whole % 3600) / 60)} min`;
+/** "0.8 s", "2 min 5 s", "3 h 20 min". With `showsMs`, less than a second is "12 ms". */
+export function duration(ms: number, showsMs = false): string {
+  const text = prettyMs(showsMs ? ms : Math.max(100, ms), {
+    unitCount: 2,
+    hideYearAndDays: true,
+    hideSeconds: ms >= 3_600_000,
+    subSecondsAsDecimals: !showsMs,
+    keepDecimalsOnWholeSeconds: true,
+    secondsDecimalDigits: ms < 10_000 ? 1 : 0,
+    millisecondsDecimalDigits: ms < 10 ? 1 : 0,
+  });
+  return text.replace(/[a-z]+/g, (unit) => (unit === 'm' ? ' min' : ` ${unit}`));
 }
