@@ -3,7 +3,7 @@
 const fs = require('node:fs');
 const { enableCompileCache } = require('node:module');
 const { homedir } = require('node:os');
-const { dirname, isAbsolute, join } = require('node:path');
+const { isAbsolute, join } = require('node:path');
 
 function systemCacheFolder() {
   const { XDG_CACHE_HOME, LOCALAPPDATA } = process.env;
@@ -17,9 +17,7 @@ function cacheFolder() {
   try {
     const folder = join(systemCacheFolder(), 'trib');
     if (!isAbsolute(folder)) return undefined;
-    // With `recursive`, mkdirSync() never returns for some folders of the system.
-    for (const path of [dirname(folder), folder])
-      if (!fs.existsSync(path)) fs.mkdirSync(path, { mode: 0o700 });
+    fs.mkdirSync(folder, { recursive: true, mode: 0o700 });
     return folder;
   } catch {
     return undefined;

@@ -4,13 +4,13 @@
  */
 
 import { createHash } from 'node:crypto';
+import { mkdirSync } from 'node:fs';
 import { type FileHandle, open, readdir, rm, rmdir, writeFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import type { Clock } from '../core/clock.ts';
 import { TribError } from '../core/errors.ts';
 import { ifSystemError } from '../core/expected-errors.ts';
 import { codeOf, reasonOf } from '../core/file-errors.ts';
-import { makeFolder } from '../core/make-folder.ts';
 import { renameFile, syncFolder } from '../core/platform/files.ts';
 import { foreign } from '../core/secrets.ts';
 import { MANIFEST_FILE, PART_SUFFIX } from '../plan/backup-manifest.ts';
@@ -41,7 +41,7 @@ export class BackupFolder {
     const dir = resolve(given);
     let made: string | undefined;
     try {
-      made = makeFolder(dir);
+      made = mkdirSync(dir, { recursive: true, mode: 0o700 });
     } catch (error) {
       throw new TribError('failed', `Cannot create the folder ${foreign(dir)}: ${reasonOf(error)}.`);
     }

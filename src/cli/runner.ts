@@ -13,7 +13,6 @@ import { systemClock } from '../core/clock.ts';
 import { roughly } from '../core/duration.ts';
 import { exitCodes, TribError, textOfError } from '../core/errors.ts';
 import { remediesFor } from '../core/render.ts';
-import { Semaphore } from '../core/semaphore.ts';
 import { outsiderWarnings } from '../engine/listed-outsiders.ts';
 import type { RunOutcome } from '../engine/outcome/outcome.ts';
 import type { WaitForNodesOptions } from '../engine/wait-for-nodes.ts';
@@ -91,11 +90,6 @@ export class Runner {
   readonly #keptPace = new KeptPace(this.#pace);
   readonly #progress = new JobProgress(systemClock);
   readonly #savedPlans = new SavedPlans();
-  /**
-   * Makes a change of the pace wait until the plan is saved, because the change is written to the plan's
-   * file.
-   */
-  readonly #saving = new Semaphore();
   readonly #earlierRuns = new EarlierRuns(this.#savedPlans);
   readonly #record: RunRecord;
   readonly #run: Run;
@@ -145,7 +139,7 @@ export class Runner {
       journalDir: this.#savedPlans.dir,
       outcome: this.#record.outcome,
       onLosses: this.#earlierRuns.onLosses,
-      savePlan: (plan) => this.#saving.run(() => this.#save(this.#withProfiles(plan))),
+      savePlan: (plan) => this.#save(this.#withProfiles(plan)),
       approve: asks ? async (plan) => asksOnlyFor?.(plan) === false || this.#confirm(question) : undefined,
     };
     // resume and apply keep the limits that `trib pace` has set, whatever rate or pause the plan has. Of the
@@ -251,7 +245,7 @@ export class Runner {
     const record = this.#record;
     const fields = this.#view.reports;
     if (!this.#changesCluster) return withDetails(error, { fields });
-    const hasLoss = !this.options.dryRun && (await this.#earlierRuns.noteFailure(record.keptFile));
+    const hasLoss = !this.options.dryRun && this.#earlierRuns.noteFailure(record.keptFile);
     // The file of --plan is refused now, so the ending has to advise the saved plan.
     if (hasLoss) record.planFile = record.keptFile;
     record.hasSavedLoss = hasLoss;
@@ -367,9 +361,9 @@ export class Runner {
     };
   }
 
-  #updateFiles(after: 'finished' | 'paced'): Promise<void> {
-    if (after === 'finished') return this.#emptyEarlierPlan();
-    return this.#saving.run(() => this.#savedPlans.notePace(this.#record.keptFile, this.#paced));
+  async #updateFiles(after: 'finished' | 'paced'): Promise<void> {
+    if (after === 'finished') await this.#emptyEarlierPlan();
+    else this.#savedPlans.notePace(this.#record.keptFile, this.#paced);
   }
 
   async #emptyEarlierPlan(): Promise<void> {
@@ -383,7 +377,7 @@ export class Runner {
   async #save(plan: Plan): Promise<string | undefined> {
     const [{ planOrigin, flags }, record] = [this.#setup, this.#record];
     if (planOrigin !== undefined) {
-      await this.#keepCopy(planOrigin.plan);
+      this.#keepCopy(planOrigin.plan);
       return undefined;
     }
     const shown = (this.options.dryRun && record.plan && this.#withProfiles(record.plan)) || plan;
@@ -391,7 +385,7 @@ export class Runner {
     this.#hasSavedPlan = file !== undefined;
     const kept = this.options.dryRun
       ? undefined
-      : await this.#savedPlans.keep(plan, record.topology, { words: this.words, paced: this.#paced });
+      : this.#savedPlans.keep(plan, record.topology, { words: this.words, paced: this.#paced });
     if (kept !== undefined && 'file' in kept) {
       // The earlier plan is deleted, because the new plan contains all that was left of it.
       if (record.isRepetition && record.keptFile !== kept.file) this.#removePlan();
@@ -403,11 +397,11 @@ export class Runner {
   }
 
   /** The copy of a plan file holds what its run reports, for a repetition. */
-  async #keepCopy(plan: Plan): Promise<void> {
+  #keepCopy(plan: Plan): void {
     const record = this.#record;
     const isNeeded = operationTraits[plan.operation].takesUpEarlierPlan && !this.options.dryRun;
     if (!isNeeded || record.keptFile !== undefined) return;
-    const kept = await this.#savedPlans.keep(plan, record.topology, { paced: this.#paced });
+    const kept = this.#savedPlans.keep(plan, record.topology, { paced: this.#paced });
     if ('file' in kept) record.keptFile = kept.file;
   }
 

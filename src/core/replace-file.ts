@@ -1,25 +1,37 @@
-/** Replaces a small file atomically: after a crash, either the old or the new content is complete. */
+/**
+ * Replaces a small file atomically. The packages `atomically` and `write-file-atomic` cannot do this job: they ignore a
+ * short write, so a full disk makes them replace the file with a truncated one.
+ */
 
-import { closeSync, fchmodSync, fsyncSync, openSync, rmSync, writeSync } from 'node:fs';
+import { unlinkSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
+import { unlessSystemError } from './expected-errors.ts';
 import { renameFile, syncFolder } from './platform/files.ts';
 
-/**
- * Writes to `path`.`uniqueName`, then renames it. Throws the system's error, after it has removed the temporary file.
- */
-export function replaceFile(path: string, data: Uint8Array, uniqueName: string): void {
-  const temporary = `${path}.${uniqueName}`;
-  const file = openSync(temporary, 'wx', 0o600);
+interface Replacing {
+  /** By default only the owner may read the file. The umask applies. */
+  readonly mode?: number;
+  /** Unless it is false, the file and its folder are synced, so that the new content survives a power cut. */
+  readonly sync?: boolean;
+  /** Ends the name of the temporary file. Processes that write one file at the same time need different ones. */
+  readonly suffix?: string;
+}
+
+/** Throws the system's error, after it has removed the temporary file. */
+export function replaceFile(
+  path: string,
+  data: string | Uint8Array,
+  { mode = 0o600, sync = true, suffix = 'part' }: Replacing = {},
+): void {
+  const temporary = `${path}.${suffix}`;
+  // Remove what a killed process has left, since it would keep its mode.
+  unlessSystemError(() => unlinkSync(temporary));
   try {
-    for (let at = 0; at < data.length;) at += writeSync(file, data, at);
-    fsyncSync(file);
-    fchmodSync(file, 0o644 & ~process.umask());
+    writeFileSync(temporary, data, { mode, flag: 'wx', flush: sync });
     renameFile(temporary, path);
   } catch (error) {
-    rmSync(temporary, { force: true });
+    unlessSystemError(() => unlinkSync(temporary));
     throw error;
-  } finally {
-    closeSync(file);
   }
-  syncFolder(dirname(path));
+  if (sync) syncFolder(dirname(path));
 }

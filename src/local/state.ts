@@ -1,22 +1,14 @@
 /** Saves the state of a local cluster from `trib up` to `trib down`, as one file that is replaced atomically. */
 
 import { createHash } from 'node:crypto';
-import {
-  accessSync,
-  constants,
-  existsSync,
-  lstatSync,
-  mkdirSync,
-  readFileSync,
-  writeFileSync,
-} from 'node:fs';
+import { accessSync, constants, existsSync, lstatSync, mkdirSync, readFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import * as v from 'valibot';
 import { messageOf, TribError } from '../core/errors.ts';
 import { unlessSystemError } from '../core/expected-errors.ts';
 import { folderOfTrib } from '../core/home-folders.ts';
-import { renameFile } from '../core/platform/files.ts';
+import { replaceFile } from '../core/replace-file.ts';
 import { integer, tryParseJson } from '../core/schema.ts';
 import type { Address } from '../protocol/text/addresses.ts';
 import type { Directives } from './directives.ts';
@@ -142,9 +134,7 @@ export function refuseForeignDir(dir: string): void {
 }
 
 export function writeState(dir: string, cluster: LocalCluster): void {
-  const path = join(dir, STATE_FILE);
-  writeFileSync(`${path}.new`, `${JSON.stringify(cluster, undefined, 2)}\n`, { mode: 0o600, flush: true });
-  renameFile(`${path}.new`, path);
+  replaceFile(join(dir, STATE_FILE), `${JSON.stringify(cluster, undefined, 2)}\n`);
 }
 
 /** Returns the cluster of a folder, or undefined if there is none. Throws a TribError if the file is damaged. */
@@ -201,4 +191,4 @@ function parseState(text: string): LocalCluster | undefined {
 }
 
 /** Files in the cluster's folder that `trib down` removes, besides the folders of the nodes. */
-export const stateFiles: readonly string[] = [STATE_FILE, `${STATE_FILE}.new`];
+export const stateFiles: readonly string[] = [STATE_FILE, `${STATE_FILE}.part`];

@@ -1,12 +1,11 @@
 /** Keeps the progress of a sync in a file, so that the same command continues after a crash, and a cutover stays final. */
 
-import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import * as v from 'valibot';
 import { unlessSystemError } from '../core/expected-errors.ts';
-import { makeFolder } from '../core/make-folder.ts';
-import { renameFile } from '../core/platform/files.ts';
 import { systemRandom } from '../core/random.ts';
+import { replaceFile } from '../core/replace-file.ts';
 import { integer, tryParseJson } from '../core/schema.ts';
 import type { Selection } from '../core/selection.ts';
 import { savedSelection, savedSelectionFields } from '../core/selection.ts';
@@ -296,11 +295,11 @@ export class Checkpoint {
       ...progress,
     });
     if (text === this.#text) return;
-    if (this.#text === '') makeFolder(this.dir);
+    if (this.#text === '') mkdirSync(this.dir, { recursive: true, mode: 0o700 });
     const file = join(this.dir, this.#name);
     try {
       // Waiting for the disk many times a second would cost more than the full copy after a power cut.
-      replaceFile(file, text, progress.cutover === 'done');
+      replaceFile(file, text, { sync: progress.cutover === 'done' });
       // Remove the old ledger only after this save: a run that is killed before it still needs that ledger.
       if (this.#text === '' && progress.ledger?.name !== this.found?.ledger?.name)
         removeLedger(this.dir, this.found?.ledger);
@@ -367,12 +366,7 @@ function markReleased(dir: string, saved: Saved): void {
 }
 
 function rewrite(dir: string, { name, ...saved }: Saved): void {
-  replaceFile(join(dir, name), JSON.stringify(saved), true);
-}
-
-function replaceFile(file: string, text: string, flush: boolean): void {
-  writeFileSync(`${file}.part`, text, { mode: 0o600, flush });
-  renameFile(`${file}.part`, file);
+  replaceFile(join(dir, name), JSON.stringify(saved));
 }
 
 function readAll(dir: string | undefined): { readonly all: Saved[]; readonly unreadable: string[] } {

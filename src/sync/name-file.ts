@@ -2,11 +2,10 @@
  * Holds the names of changed keys that do not fit into memory. It is first filled and then read. The file is deleted as
  * soon as it is open, so no name stays on the disk, even after kill -9.
  */
-import { closeSync, openSync, readSync, rmSync, writeSync } from 'node:fs';
+import { closeSync, mkdirSync, openSync, readSync, rmSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
 import { groupBy } from '../core/collections.ts';
 import { unlessSystemError } from '../core/expected-errors.ts';
-import { makeFolder } from '../core/make-folder.ts';
 import { systemRandom } from '../core/random.ts';
 import { hashOfText } from '../protocol/rdb/fingerprint.ts';
 import { keySlot } from '../protocol/slots/key-slot.ts';
@@ -36,7 +35,7 @@ export class NameFile {
   /** Throws the system's error. */
   constructor(dir: string) {
     const file = join(dir, `${systemRandom.hex(16)}.names`);
-    makeFolder(dir);
+    mkdirSync(dir, { recursive: true, mode: 0o700 });
     this.#fd = openSync(file, 'wx+', 0o600);
     try {
       rmSync(file);

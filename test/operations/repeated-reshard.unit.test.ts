@@ -78,7 +78,7 @@ describe('An earlier reshard', () => {
     mkdirSync(`${savedPlans.dir}`);
     writeFileSync(file, JSON.stringify({ ...planData(plan), otherSlots: unmovedSlots(plan, before) }));
     const losses = end === 'an error' ? [] : [{ isLost: end === 'a loss', message: 'Gone.', parts: [] }];
-    if (end !== 'a kill') await savedPlans.noteFailure(file, losses, losses.length > 0);
+    if (end !== 'a kill') savedPlans.noteFailure(file, losses, losses.length > 0);
     const now = clusterOf(clusters[state]);
     const request = { isSame: (other: Plan) => isSameRequest(count([1]), other, now), isCumulative: true };
     const answer = await answerTo(request, now, testPool(), savedPlans);

@@ -177,7 +177,7 @@ describe('A plan file that is applied again', () => {
     [true, 'confirm that you have seen this'],
   ])('is refused after a loss (complete: %s)', async (isComplete, aim) => {
     const { plans, file } = saved(reshard);
-    await plans.noteFailure(file, loss, isComplete);
+    plans.noteFailure(file, loss, isComplete);
     expect(() => refuseFileAfterLoss('plan.json', reshard, plans)).toThrow(
       expect.objectContaining({ reason: 'keys-lost', hint: expect.stringContaining(aim) }),
     );
@@ -186,7 +186,7 @@ describe('A plan file that is applied again', () => {
   it('runs if there was no loss, if the loss is that of another plan, or if it is the saved file', async () => {
     const { plans, file } = saved(reshard);
     expect(() => refuseFileAfterLoss('plan.json', reshard, plans)).not.toThrow();
-    await plans.noteFailure(file, loss, false);
+    plans.noteFailure(file, loss, false);
     expect(() => refuseFileAfterLoss('plan.json', { ...reshard, steps: [] }, plans)).not.toThrow();
     expect(() => refuseFileAfterLoss(file, reshard, plans)).not.toThrow();
   });

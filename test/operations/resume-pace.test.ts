@@ -1,7 +1,7 @@
 /** The runs that continue a plan keep the limits that `trib pace` has set. */
 
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { SavedPlans } from '../../src/cli/runs/saved-plans.ts';
+import { Lock } from '../../src/context/jobs/lock.ts';
 import { delay, systemClock } from '../../src/core/clock.ts';
 import { slotTags } from '../helpers/data/slot-tags.ts';
 import { expectDone, expectOutput, trib } from '../helpers/programs/run.ts';
@@ -51,24 +51,24 @@ async function scene() {
     };
   }
 
-  /** Starts a line, and holds it while it saves its plan. Other processes can find the job by then. */
+  /** Starts a line, and holds it before it saves its plan. Other processes can find the job by then. */
   async function holdAtSave(line: string) {
-    const { keep } = SavedPlans.prototype;
+    const { closeEarlierRuns } = Lock.prototype;
     let isHeld = true;
     const release = (): void => {
       isHeld = false;
     };
-    const spy = vi.spyOn(SavedPlans.prototype, 'keep').mockImplementation(async function (
-      this: SavedPlans,
+    const spy = vi.spyOn(Lock.prototype, 'closeEarlierRuns').mockImplementation(async function (
+      this: Lock,
       ...args
     ) {
       // A timer continues in the simulated process that has set it, unlike a promise of the test.
       while (isHeld) await delay(systemClock, 1);
-      return keep.apply(this, args);
+      return closeEarlierRuns.apply(this, args);
     });
     onTestFinished(() => spy.mockRestore());
     const program = startTrib(wordsOf(line), options);
-    await until(async () => spy.mock.calls.length > 0, 'the plan to be saved');
+    await until(async () => spy.mock.calls.length > 0, 'the lock to be taken');
     return { program, release };
   }
   const pace = (flags: string) => expectDone(...wordsOf(`pace SEED ${flags}`));
@@ -122,7 +122,7 @@ it('A pause is not kept, and without limits there is nothing to say', async () =
   expect(await run(lines.resume)).toMatchObject({ paused: false, keysPerSecond: 100, kept: undefined });
 });
 
-it('Limits that are set while the plan is being saved apply, and are kept', async () => {
+it('Limits that are set just before the plan is saved apply, and are kept', async () => {
   const { job, pace, holdAtSave, dryRun } = await scene();
   const { program, release } = await holdAtSave(`${lines.reshard} --rate 100`);
   await pace('--max-load 30');

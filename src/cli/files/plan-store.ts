@@ -1,13 +1,13 @@
 /** Writes plans to disk atomically; never overwrites other files. */
 
 import { readdirSync, rmSync } from 'node:fs';
-import { rm, stat, writeFile } from 'node:fs/promises';
+import { stat } from 'node:fs/promises';
 import { basename, dirname, join, resolve } from 'node:path';
 import { ifThrown } from '../../client/command.ts';
 import { messageOf, TribError } from '../../core/errors.ts';
 import { ifSystemError, unlessSystemError } from '../../core/expected-errors.ts';
-import { renameFile } from '../../core/platform/files.ts';
 import { startIdOf } from '../../core/platform/processes.ts';
+import { replaceFile } from '../../core/replace-file.ts';
 import { foreign } from '../../core/secrets.ts';
 import type { Plan } from '../../plan/plan.ts';
 import { parsePlan, serialisePlan } from '../../plan/plan-file.ts';
@@ -17,7 +17,7 @@ import { readNamedFile } from './named-file.ts';
 export async function writePlan(file: string, plan: Plan): Promise<string> {
   await refuseOtherFile(file);
   try {
-    await writeWhole(file, serialisePlan(plan));
+    writeWhole(file, serialisePlan(plan));
   } catch (error) {
     throw new TribError('failed', `Cannot write the plan to ${foreign(file)}: ${foreign(messageOf(error))}`, {
       unchanged: true,
@@ -36,16 +36,9 @@ export async function emptyPlanIn(file: string): Promise<boolean> {
 }
 
 /** Throws the system error and leaves no partial file. */
-export async function writeWhole(file: string, text: string): Promise<void> {
+export function writeWhole(file: string, text: string): void {
   removeParts(dirname(file), (name) => name.startsWith(`${basename(file)}.`));
-  const part = `${file}.${process.pid}.part`;
-  try {
-    await writeFile(part, text, { mode: 0o600, flag: 'wx' });
-    renameFile(part, file);
-  } catch (error) {
-    await rm(part, { force: true }).catch(ifSystemError(undefined));
-    throw error;
-  }
+  replaceFile(file, text, { suffix: `${process.pid}.part` });
 }
 
 /** Removes partial files that killed processes left in a folder. Those that cannot be removed are harmless. */

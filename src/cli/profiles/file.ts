@@ -1,13 +1,12 @@
 /** Reads and changes the file of profiles. A change keeps its comments, its line ends, and a link that leads to it. */
 
-import { chmodSync, existsSync, readFileSync, realpathSync, statSync } from 'node:fs';
+import { chmodSync, existsSync, mkdirSync, readFileSync, realpathSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { Document } from 'yaml';
 import { advice, joinText, say, type Text } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
 import { reasonOf } from '../../core/file-errors.ts';
 import { folderOfTrib } from '../../core/home-folders.ts';
-import { makeFolder } from '../../core/make-folder.ts';
 import { replaceFile } from '../../core/replace-file.ts';
 import { foreign, quotedInput } from '../../core/secrets.ts';
 import { suggestionFor } from '../../core/suggest.ts';
@@ -75,7 +74,7 @@ export async function changeProfiles(
   change: (document: Document, names: readonly string[]) => void,
 ): Promise<void> {
   const folder = dirname(profileFile());
-  writing(() => makeFolder(folder));
+  writing(() => mkdirSync(folder, { recursive: true, mode: 0o700 }));
   await withLock(folder, async () => {
     const { file, path } = await load((file, path) => ({ file, path }));
     change(file.document, [...profilesIn(file).keys()]);
@@ -100,11 +99,9 @@ function write(path: string, text: string): void {
     ? { text: readFileSync(path, 'utf8'), mode: statSync(path).mode }
     : undefined;
   const lines = before?.text.includes('\r\n') ? text.replaceAll('\n', '\r\n') : text;
-  replaceFile(
-    path,
-    Buffer.from(before?.text.startsWith('\ufeff') ? `\ufeff${lines}` : lines),
-    `${process.pid}.part`,
-  );
+  replaceFile(path, before?.text.startsWith('\ufeff') ? `\ufeff${lines}` : lines, {
+    mode: before?.mode ?? 0o644,
+  });
   if (before !== undefined) chmodSync(path, before.mode);
 }
 

@@ -37,9 +37,9 @@ export class EarlierRuns {
   };
 
   /** Call this after an error. Returns true if the saved plan has a loss now. */
-  async noteFailure(ownFile: string | undefined): Promise<boolean> {
+  noteFailure(ownFile: string | undefined): boolean {
     if (ownFile === undefined) return false;
-    await this.#savedPlans.noteFailure(ownFile, this.#losses, this.#isComplete);
+    this.#savedPlans.noteFailure(ownFile, this.#losses, this.#isComplete);
     return this.#losses.length > 0;
   }
 

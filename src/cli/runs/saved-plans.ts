@@ -4,7 +4,7 @@
  * replaces an older one.
  */
 
-import { readdirSync, readFileSync, rmSync } from 'node:fs';
+import { mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import * as v from 'valibot';
@@ -14,7 +14,6 @@ import { TribError } from '../../core/errors.ts';
 import { expectSystemError, unlessSystemError } from '../../core/expected-errors.ts';
 import { reasonOf } from '../../core/file-errors.ts';
 import { folderOfTrib } from '../../core/home-folders.ts';
-import { makeFolder } from '../../core/make-folder.ts';
 import { startIdOf, stillRuns } from '../../core/platform/processes.ts';
 import { tryParseJson } from '../../core/schema.ts';
 import { JournalFolder, type LeftJournal } from '../../move/journal/folder.ts';
@@ -79,24 +78,24 @@ export class SavedPlans {
   }
 
   /** Returns the file, or the reason if it cannot be written. */
-  async keep(
+  keep(
     plan: Plan,
     topology: Topology | undefined,
     { words, paced }: Pick<Unfinished, 'words' | 'paced'> = {},
-  ): Promise<{ readonly file: string } | { readonly reason: string }> {
+  ): { readonly file: string } | { readonly reason: string } {
     if (this.dir === undefined) return { reason: 'neither HOME nor XDG_STATE_HOME is set' };
     const time = new Date(systemClock.nowMs()).toISOString().replaceAll(/[:.]/g, '-');
     const name = `${time}.${process.pid}.${startIdOf(process.pid) ?? ''}.${plan.operation}.json`;
     const file = join(this.dir, name);
     const otherSlots = topology && unmovedSlots(plan, topology);
     try {
-      makeFolder(this.dir);
+      mkdirSync(this.dir, { recursive: true, mode: 0o700 });
       removeParts(this.dir);
-      await write({ file, plan, otherSlots, words, paced });
+      write({ file, plan, otherSlots, words, paced });
     } catch (error) {
       return { reason: reasonOf(error) };
     }
-    await this.#removeReplaced(file, plan, topology);
+    this.#removeReplaced(file, plan, topology);
     return { file };
   }
 
@@ -104,11 +103,11 @@ export class SavedPlans {
    * Notes that the run of a plan has ended with an error, for a repetition of its request. `isComplete`: all
    * steps are done.
    */
-  async noteFailure(file: string, losses: readonly ReportedLoss[], isComplete: boolean): Promise<void> {
+  noteFailure(file: string, losses: readonly ReportedLoss[], isComplete: boolean): void {
     const entry = readable(file);
     if (entry === undefined || !operationTraits[entry.plan.operation].takesUpEarlierPlan) return;
     const isOver = losses.length > 0 && isComplete && !this.hasJournalOf(nodesInPlan(entry.plan));
-    await write({ ...entry, failed: { atMs: systemClock.nowMs(), losses, isOver } }).catch(expectSystemError);
+    unlessSystemError(() => write({ ...entry, failed: { atMs: systemClock.nowMs(), losses, isOver } }));
   }
 
   /** What `trib pace` has set during the runs of a saved plan. */
@@ -116,9 +115,9 @@ export class SavedPlans {
     return (file === undefined ? undefined : readable(file)?.paced) ?? {};
   }
 
-  async notePace(file: string | undefined, paced: PacedLimits | undefined): Promise<void> {
+  notePace(file: string | undefined, paced: PacedLimits | undefined): void {
     const entry = file === undefined ? undefined : readable(file);
-    if (entry !== undefined) await write({ ...entry, paced }).catch(expectSystemError);
+    if (entry !== undefined) unlessSystemError(() => write({ ...entry, paced }));
   }
 
   /**
@@ -249,7 +248,7 @@ export class SavedPlans {
   }
 
   /** Removes older plans about the same slots, restarts, setting or copied keys, and older deletions: the new plan supersedes them. */
-  async #removeReplaced(file: string, plan: Plan, topology: Topology | undefined): Promise<void> {
+  #removeReplaced(file: string, plan: Plan, topology: Topology | undefined): void {
     // A repair that finishes the open slots of a plan leaves its other slots to `trib resume`.
     const isFinishing =
       operationTraits[plan.operation].finishesOtherPlans && stepsOf(plan.steps, 'roll-back').length === 0;
@@ -273,8 +272,8 @@ export class SavedPlans {
       if (isReplaced && steps.length === 0) this.remove(other.file);
       // It may have the only record of these rules, which must stay usable when its other steps no longer fit.
       else if (steps.length > 0 && (isReplaced || importAlike(plan, other.plan)))
-        await writeWhole(other.file, serialisePlan({ ...other.plan, operation: 'fix', steps })).catch(
-          expectSystemError,
+        unlessSystemError(() =>
+          writeWhole(other.file, serialisePlan({ ...other.plan, operation: 'fix', steps })),
         );
     }
   }
@@ -351,8 +350,8 @@ function isUnderWay(file: string): boolean {
 }
 
 /** Throws the errors of the system. */
-function write({ file, plan, otherSlots, failed, words, paced }: Unfinished): Promise<void> {
-  return writeWhole(
+function write({ file, plan, otherSlots, failed, words, paced }: Unfinished): void {
+  writeWhole(
     file,
     `${JSON.stringify({ ...planData(plan), otherSlots, failed, words, paced }, undefined, 2)}\n`,
   );

@@ -4,7 +4,7 @@
  */
 
 import { createHash } from 'node:crypto';
-import { readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import {
   type AdvisedCommand,
@@ -19,12 +19,12 @@ import {
 } from '../../core/advice.ts';
 import { unlessSystemError } from '../../core/expected-errors.ts';
 import { folderOfTrib } from '../../core/home-folders.ts';
-import { makeFolder } from '../../core/make-folder.ts';
 import { plainText } from '../../core/render.ts';
 import { shortList } from '../../core/short-list.ts';
 import { parseRanges } from '../../plan/slot-ranges.ts';
 import { listRanges } from '../../protocol/slots/slot-set.ts';
 import { unlessWrong } from '../usage/usage-error.ts';
+import { cut } from './cut.ts';
 import { printable } from './style.ts';
 
 const keptMs = 30 * 24 * 3600 * 1000;
@@ -83,8 +83,8 @@ function withRangeFile(command: AdvisedCommand): AdvisedCommand {
 
 function keysInOneLine(names: readonly string[], unnamed: number, width: number): string {
   const room = width - ' and 10000 more'.length;
-  const cut = names.map((name) => (name.length > room ? `${name.slice(0, room - 3)}...` : name));
-  return shortList(cut, ', ', { maxLength: width, unnamed });
+  const shown = names.map((name) => cut(name, room, '...'));
+  return shortList(shown, ', ', { maxLength: width, unnamed });
 }
 
 /** Returns the line that names the file; undefined if it cannot be written. */
@@ -100,7 +100,7 @@ function save(text: string, extension: string): string | undefined {
   const dir = join(state, 'lists');
   const file = join(dir, `${createHash('sha256').update(text).digest('hex').slice(0, 8)}.${extension}`);
   return unlessSystemError(() => {
-    makeFolder(dir);
+    mkdirSync(dir, { recursive: true, mode: 0o700 });
     writeFileSync(file, `${text}\n`, { mode: 0o600 });
     const { mtimeMs } = statSync(file);
     for (const other of readdirSync(dir).map((name) => join(dir, name)))

@@ -6,13 +6,12 @@
  */
 
 import type { ChildProcess } from 'node:child_process';
-import { closeSync, constants, openSync, readFileSync, rmSync } from 'node:fs';
+import { closeSync, constants, mkdirSync, openSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { TribError } from '../errors.ts';
 import { expectSystemError, unlessSystemError } from '../expected-errors.ts';
 import { codeOf } from '../file-errors.ts';
-import { makeFolder } from '../make-folder.ts';
 import { thisSystem } from './system.ts';
 
 /** UV_FS_O_EXLOCK and UV_FS_O_TEMPORARY of libuv, which Node.js passes on but does not name. */
@@ -31,7 +30,7 @@ export function newMark(system = thisSystem): Mark | undefined {
   if (system.platform !== 'win32') return undefined;
   const startId = `mark${crypto.randomUUID().replaceAll('-', '')}`;
   return unlessSystemError(() => {
-    makeFolder(pathOfMark(''));
+    mkdirSync(pathOfMark(''), { recursive: true, mode: 0o700 });
     return { startId, file: openSync(pathOfMark(startId), constants.O_RDWR | constants.O_CREAT | heldAlone) };
   });
 }

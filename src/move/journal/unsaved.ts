@@ -2,11 +2,10 @@
  * Remembers the masters that have keys of a stopped plan in none of their files, one file for each. Unlike a journal, it has no
  * names of keys, and lets no run change any.
  */
-import { readdirSync, readFileSync, rmdirSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readdirSync, readFileSync, rmdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import * as v from 'valibot';
 import { unlessSystemError } from '../../core/expected-errors.ts';
-import { makeFolder } from '../../core/make-folder.ts';
 import { tryParseJson } from '../../core/schema.ts';
 import { fieldSchemas } from '../../plan/field-schemas.ts';
 import type { SlotRange } from '../../protocol/slots/slot-set.ts';
@@ -63,7 +62,7 @@ export class UnsavedFolder {
 
   write({ inventory, ...others }: Unsaved): void {
     unlessSystemError(() => {
-      makeFolder(this.#dir);
+      mkdirSync(this.#dir, { recursive: true, mode: 0o700 });
       writeFileSync(this.pathOf(inventory), JSON.stringify({ ...others, holding: inventory }), {
         mode: 0o600,
       });

@@ -113,5 +113,5 @@ export function rewriteConfigFile(
     if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error;
   }
   const rewritten = rewriteConfigText(text, store, userLines, all, sentinelLines);
-  replaceFile(path, Buffer.from(rewritten, 'latin1'), uniqueName);
+  replaceFile(path, Buffer.from(rewritten, 'latin1'), { mode: 0o644, suffix: uniqueName });
 }

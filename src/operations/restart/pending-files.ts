@@ -3,11 +3,10 @@
  * command itself.
  */
 
-import { readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { NodeToRestart, PendingRestarts } from '../../context/restart-options.ts';
 import { unlessSystemError } from '../../core/expected-errors.ts';
-import { makeFolder } from '../../core/make-folder.ts';
 import { startIdOf, stillRuns } from '../../core/platform/processes.ts';
 import { isWindows } from '../../core/platform/shell.ts';
 import { quoted } from '../../core/shell-words.ts';
@@ -33,7 +32,7 @@ export class PendingFiles implements PendingRestarts {
 
   add({ id, runId }: NodeToRestart, pid: number): void {
     this.#withFile(id, (file) => {
-      makeFolder(dirname(file));
+      mkdirSync(dirname(file), { recursive: true, mode: 0o700 });
       writeFileSync(file, `${runId} ${pid} ${startIdOf(pid) ?? ''}`, { mode: 0o600 });
     });
   }

@@ -11,7 +11,7 @@ import type { OperationOptions } from '../../context/options.ts';
 import { systemClock } from '../../core/clock.ts';
 import { TribError } from '../../core/errors.ts';
 import { unlessSystemError } from '../../core/expected-errors.ts';
-import { renameFile } from '../../core/platform/files.ts';
+import { replaceFile } from '../../core/replace-file.ts';
 import { withContext } from '../../engine/with-context.ts';
 import { withRightsToLoad } from '../../local/default-user.ts';
 import type { Directives } from '../../local/directives.ts';
@@ -272,9 +272,7 @@ function editFile(path: string, edit: (text: string) => string): void {
   if (!existsSync(path)) return;
   const before = readFileSync(path, 'latin1');
   const after = edit(before);
-  if (after === before) return;
-  writeFileSync(`${path}.new`, after, { encoding: 'latin1', mode: 0o600, flush: true });
-  renameFile(`${path}.new`, path);
+  if (after !== before) replaceFile(path, Buffer.from(after, 'latin1'));
 }
 
 function requireSameTls(dir: string, { tls }: LocalCluster, given: TlsChoice | undefined): void {

@@ -3,16 +3,8 @@
  * with the ID of its key.
  */
 
-import {
-  appendFileSync,
-  closeSync,
-  openSync,
-  readSync,
-  statSync,
-  truncateSync,
-  writeFileSync,
-} from 'node:fs';
-import { renameFile } from '../../core/platform/files.ts';
+import { appendFileSync, closeSync, openSync, readSync, statSync, truncateSync } from 'node:fs';
+import { replaceFile } from '../../core/replace-file.ts';
 import { IdFilter } from './id-filter.ts';
 
 const entryBytes = 32;
@@ -112,8 +104,7 @@ export class LedgerPart {
       this.#unsavedBytes = bytes.length;
       return;
     }
-    writeFileSync(`${this.#file}.part`, bytes, { mode: 0o600 });
-    renameFile(`${this.#file}.part`, this.#file);
+    replaceFile(this.#file, bytes, { sync: false });
     [this.#fileBytes, this.#unsavedBytes] = [bytes.length, 0];
     this.#filters.clear();
   }

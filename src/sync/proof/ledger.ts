@@ -3,13 +3,12 @@
  * others wrote, whatever has happened to the nodes of the target. Keys are recorded as hashes too.
  */
 
-import { readdirSync, rmSync } from 'node:fs';
+import { mkdirSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { withFlag } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
 import { expectSystemError, unlessSystemError } from '../../core/expected-errors.ts';
 import { reasonOf } from '../../core/file-errors.ts';
-import { makeFolder } from '../../core/make-folder.ts';
 import { systemRandom } from '../../core/random.ts';
 import { hashOfText } from '../../protocol/rdb/fingerprint.ts';
 import { swapDatabase } from '../../transfer/live/from-db.ts';
@@ -115,7 +114,7 @@ export class Ledger {
   /** Throws the system's error. */
   save(): void {
     if (this.#dir === undefined) return;
-    if (!this.#hasFolder) makeFolder(this.#dir);
+    if (!this.#hasFolder) mkdirSync(this.#dir, { recursive: true, mode: 0o700 });
     this.#hasFolder = true;
     for (const part of this.#parts) part.save();
   }

@@ -293,7 +293,8 @@ export class Acl {
       .map((line) => `${line}\n`)
       .join('');
     try {
-      replaceFile(this.#path, Buffer.from(text, 'latin1'), `tmp-${this.#parts.random.hex(6)}`);
+      const suffix = `tmp-${this.#parts.random.hex(6)}`;
+      replaceFile(this.#path, Buffer.from(text, 'latin1'), { mode: 0o644, suffix });
       return true;
     } catch (reason) {
       this.#parts.log('warning', `Writing ACL file for ACL SAVE: ${systemErrorText(reason)}`);
