@@ -17,6 +17,9 @@ import { modeOfWords } from './cli/session.ts';
 import { commandFirst, meantCommands, phraseHint } from './cli/usage/habits.ts';
 import { advice, asAlternative, joinText, say } from './core/advice.ts';
 import { exitCodes, TribError } from './core/errors.ts';
+import { reasonOf } from './core/file-errors.ts';
+import { limits } from './core/limits.ts';
+import { readLimited } from './core/read-limited.ts';
 import { hideSecrets, quotedInput } from './core/secrets.ts';
 import { commands } from './operations/index.ts';
 
@@ -90,9 +93,12 @@ async function ofRedisCli(words: readonly string[]): Promise<Translation> {
     process.stdout.write(clusterHelp());
   }
   if (inputAt === undefined || dialect === undefined) return translation;
-  const bytes = Buffer.concat((await process.stdin.toArray()).map((chunk) => Buffer.from(chunk)));
+  const bytes = await readLimited(process.stdin, limits.argument).catch((error: unknown) => {
+    throw new TribError('usage', `Cannot read standard input: ${reasonOf(error)}.`);
+  });
   return {
-    argv: argv.with(inputAt, bytes.toString()),
+    // The nodes get `bytes`. The text is cut, because the largest value does not fit into a string.
+    argv: argv.with(inputAt, bytes.toString('utf8', 0, limits.line.most)),
     dialect: { ...dialect, input: { at: inputAt - argv.length, bytes } },
   };
 }

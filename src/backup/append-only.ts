@@ -3,13 +3,15 @@
  * the snapshot need a server to replay them; the refusal has the shell commands for that.
  */
 
-import { readdir, readFile, stat } from 'node:fs/promises';
+import { readdir, stat } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { ifThrown } from '../client/command.ts';
 import { joinText, say, scriptLines, type Text } from '../core/advice.ts';
 import { TribError } from '../core/errors.ts';
 import { ifSystemError } from '../core/expected-errors.ts';
 import { codeOf, reasonOf } from '../core/file-errors.ts';
+import { limits } from '../core/limits.ts';
+import { readLimited } from '../core/read-limited.ts';
 import { RdbError } from '../protocol/rdb/errors.ts';
 import { splitArgs } from '../protocol/resp/split-args.ts';
 import { contentsOfFile, printCommand, readBytesAt } from './file-contents.ts';
@@ -81,10 +83,13 @@ function placeOf(part: string): number {
 
 /** Lines are "file NAME seq 1 type b", with b for the base, i for increments and h for files that were replaced. */
 async function partsInManifest(manifest: string): Promise<string[]> {
-  const text = await readFile(manifest, 'latin1').catch((error: unknown) => {
+  const bytes = await readLimited(manifest, limits.manifest).catch((error: unknown) => {
     throw new TribError('failed', `Cannot read ${manifest}: ${reasonOf(error)}.`);
   });
-  const lines = text.split('\n').map((line) => splitArgs(line) ?? []);
+  const lines = bytes
+    .latin1Slice()
+    .split('\n')
+    .map((line) => splitArgs(line) ?? []);
   const field = (words: readonly string[], name: string): string =>
     Buffer.from(words.find((_, at) => at % 2 === 1 && words[at - 1] === name) ?? '', 'latin1').toString();
   return ['b', 'i']

@@ -1,10 +1,11 @@
 /** Reads what a folder says about its RDB files: backup.json, or the nodes.json of redis-cli. */
 
 import { basename, join } from 'node:path';
-import { buffer } from 'node:stream/consumers';
 import { filterAsync } from '../core/collections.ts';
 import { TribError } from '../core/errors.ts';
 import { reasonOf } from '../core/file-errors.ts';
+import { limits } from '../core/limits.ts';
+import { readLimited } from '../core/read-limited.ts';
 import {
   fileNameOf,
   MANIFEST_FILE,
@@ -89,7 +90,7 @@ export async function storedAs(dir: string, name: string): Promise<string | unde
 /** Undefined if the file is packed with something else than gzip. */
 async function textOf(file: string): Promise<string | undefined> {
   try {
-    const contents = await buffer(contentsOfFile(file));
+    const contents = await readLimited(contentsOfFile(file), limits.manifest);
     return packedFormatOf(contents.subarray(0, FORMAT_BYTES)) === undefined ? String(contents) : undefined;
   } catch (error) {
     throw new TribError('failed', `Cannot read ${file}: ${reasonOf(error)}.`);

@@ -3,12 +3,14 @@
  * so that another backup does not mistake its files for leftovers.
  */
 
-import { readFile, rm, stat } from 'node:fs/promises';
+import { rm, stat } from 'node:fs/promises';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
 import type { Clock } from '../core/clock.ts';
 import { expectSystemError } from '../core/expected-errors.ts';
+import { limits } from '../core/limits.ts';
 import { startIdOf, stillRuns } from '../core/platform/processes.ts';
+import { readLimited } from '../core/read-limited.ts';
 import { MANIFEST_FILE, masterIdOfFile, NODES_FILE, PART_SUFFIX } from '../plan/backup-manifest.ts';
 
 /** Identifies the process that writes the backup. */
@@ -47,7 +49,7 @@ function isOfBackup(name: string): boolean {
 /** Undefined if unknown, because the process runs on another host. */
 async function hasMakerEnded(dir: string): Promise<boolean | undefined> {
   try {
-    const maker: unknown = JSON.parse(await readFile(join(dir, MAKER_FILE), 'utf8'));
+    const maker: unknown = JSON.parse(String(await readLimited(join(dir, MAKER_FILE), limits.manifest)));
     if (typeof maker !== 'object' || maker === null || !('host' in maker && 'pid' in maker)) return undefined;
     if (maker.host !== hostname()) return undefined;
     return !stillRuns(Number(maker.pid), 'startId' in maker ? String(maker.startId) : '');

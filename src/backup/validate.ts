@@ -70,7 +70,7 @@ export async function validateFile(
       `its ${expected.bytes === bytes ? 'SHA-256' : 'size'} differs from ${MANIFEST_FILE}, so it was changed or damaged`,
     );
   }
-  const scanner = scannerOf({ checksum: !endsWithChecksum });
+  const scanner = scannerOf({ checksum: !endsWithChecksum, fileBytes: bytes });
   const chunks = readItems(file, (done) => onBytes((size + done) / 2), scanner);
   const { bySlot, ...contents } = await contentsOf(chunks, slots && SlotSet.fromRanges(slots), check, wanted);
   const warnings = warning === undefined ? [] : [warning];
@@ -197,8 +197,8 @@ export async function refuseChanged(validated: VerifiedFile): Promise<void> {
   });
 }
 
-function scannerOf({ checksum }: { readonly checksum: boolean }): RdbScanner {
-  return new RdbScanner({ anyVersion: true, allowsRest: true, checksum });
+function scannerOf(options: { readonly checksum: boolean; readonly fileBytes?: number }): RdbScanner {
+  return new RdbScanner({ anyVersion: true, allowsRest: true, ...options });
 }
 
 /** Reads the items of a validated file in order, one chunk at a time. Throws a TribError. */
@@ -225,14 +225,14 @@ async function checkSums(
   try {
     return { ...sums, endsWithChecksum: checksum.end() };
   } catch (error) {
-    if ((await beginsAppendOnly(file)) || !(await endsEarlier(file))) throw asDamage(file, error);
+    if ((await beginsAppendOnly(file)) || !(await endsEarlier(file, sums.bytes))) throw asDamage(file, error);
     return { ...sums, endsWithChecksum: false };
   }
 }
 
 /** True if the file is valid up to an end before its last byte. Only parsing finds that end. */
-async function endsEarlier(file: string): Promise<boolean> {
-  const scanner = scannerOf({ checksum: true });
+async function endsEarlier(file: string, fileBytes: number): Promise<boolean> {
+  const scanner = scannerOf({ checksum: true, fileBytes });
   try {
     for await (const _ of readItems(file, undefined, scanner)) if (scanner.rest !== undefined) return true;
   } catch (error) {

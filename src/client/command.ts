@@ -103,8 +103,8 @@ export class SaveStopped extends GaveUp {
   }
 }
 
-/** trib has lost its own connection, which says nothing about a node. */
-export class ProxyGone extends GaveUp {}
+/** trib has lost its proxy or may open no more sockets, which says nothing about a node. */
+export class LocalFailure extends GaveUp {}
 
 /** True if another attempt may succeed: the state will pass, or the node may return or be replaced. */
 export function isTemporary(

@@ -4,7 +4,6 @@
  */
 
 import type { Socket } from 'node:net';
-import RedisParser from 'redis-parser';
 import { type Hint, say } from '../core/advice.ts';
 import type { Clock, Timer } from '../core/clock.ts';
 import { messageOf, TribError } from '../core/errors.ts';
@@ -27,19 +26,9 @@ import {
   withoutArguments,
 } from './command.ts';
 import { type DialOptions, dial, reset } from './dial.ts';
+import { ReplyParser } from './reply-parser.ts';
 import { readPackedScan } from './scan-page.ts';
 import { certificateOf, isOfPublicAuthority, isServerOnly, tlsFailure, tlsGuess } from './tls.ts';
-
-/** The output of redis-parser. Errors inside arrays, as in replies of EXEC, have a class of the parser. */
-type Parsed = Buffer | number | string | null | Error | Parsed[];
-
-function convertErrors(reply: Parsed): Reply {
-  if (typeof reply === 'number' || reply instanceof Uint8Array) return reply;
-  if (typeof reply === 'string')
-    return Number.isSafeInteger(Number(reply)) ? Number(reply) : Buffer.from(reply);
-  if (Array.isArray(reply)) return reply.map(convertErrors);
-  return reply instanceof Error ? new ReplyError(reply.message) : reply;
-}
 
 /** Timers are later than this only if the process was busy. */
 const LATE_MS = 100;
@@ -98,7 +87,7 @@ export class Connection {
   readonly #clock: Clock;
   readonly #options: ConnectionOptions;
   readonly #pending: Batch[] = [];
-  readonly #parser: RedisParser;
+  readonly #parser: ReplyParser;
   readonly #unparsed: Buffer[] = [];
   readonly #onData = (chunk: Buffer): void => {
     this.#lastDataMs = this.#clock.monotonicMs();
@@ -137,18 +126,11 @@ export class Connection {
     this.#socket = socket;
     this.#clock = clock;
     this.#options = options;
-    this.#parser = new RedisParser({
-      returnBuffers: true,
-      stringNumbers: options.exactIntegers === true,
-      returnReply: (reply: Parsed) => this.#onReply(convertErrors(reply)),
-      returnError: (error: Error) => this.#onReply(new ReplyError(error.message)),
-      returnFatalError: () =>
-        this.#fail(
-          new TribError('failed', `${formatAddress(address)} did not reply with the Redis protocol.`, {
-            node: formatAddress(address),
-            hint: 'Is this the client port of the node? Its bus port is usually 10000 higher.',
-          }),
-        ),
+    this.#parser = new ReplyParser({
+      address,
+      exactIntegers: options.exactIntegers,
+      onReply: (reply) => this.#onReply(reply),
+      onFailure: (error) => this.#fail(error),
     });
     socket.on('data', this.#onData);
     socket.on('error', this.#onError);
@@ -244,7 +226,7 @@ export class Connection {
     const page = this.#expectsScan ? readPackedScan(bytes) : undefined;
     this.#expectsScan = false;
     if (page !== undefined) this.#onReply(page.reply);
-    this.#parser.execute(page === undefined ? bytes : bytes.subarray(page.end));
+    this.#parser.feed(page === undefined ? bytes : bytes.subarray(page.end), this.#lastDataMs);
   }
 
   #onReply(reply: Reply): void {

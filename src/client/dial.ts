@@ -7,7 +7,7 @@ import { messageOf, TribError } from '../core/errors.ts';
 import { codeOf } from '../core/file-errors.ts';
 import { systemNetwork } from '../core/network.ts';
 import { type Address, formatAddress } from '../protocol/text/addresses.ts';
-import { ConnectionBroke, ConnectionLost, ProxyGone } from './command.ts';
+import { ConnectionBroke, ConnectionLost, LocalFailure } from './command.ts';
 import { openTunnel, type SocksProxy, tunnelQuestion } from './proxy.ts';
 import { certificateOf, openTlsSocket, plainPortHint, type TlsSettings, tlsFailure } from './tls.ts';
 
@@ -26,7 +26,7 @@ export interface DialOptions {
 
 /**
  * Throws a ConnectionLost if the node does not accept the connection in time, or, with TLS, a TribError ("auth") if
- * one side rejects the certificate of the other. Throws a ProxyGone.
+ * one side rejects the certificate of the other. Throws a LocalFailure.
  */
 export async function dial(address: Address, clock: Clock, options: DialOptions): Promise<Socket> {
   const { tls } = options;
@@ -106,7 +106,7 @@ export class ProxyWatch {
           this.#sinceMs.set(name, clock.monotonicMs());
           this.#onWait({ host, port }, 'the proxy refuses connections');
         } else if (clock.monotonicMs() - sinceMs >= proxyGraceMs && this.waitsUntil?.aborted !== false)
-          throw new ProxyGone('connect', error.text, { hint: proxyHint });
+          throw new LocalFailure('connect', error.text, { hint: proxyHint });
       }
     }
   }
@@ -119,6 +119,7 @@ const proxyHint = 'Is the proxy running? ssh -D PORT offers one.';
 /** Throws a ConnectionLost. */
 export function dialProxy(proxy: Address, clock: Clock, { connectTimeoutMs }: DialOptions): Promise<Socket> {
   return openSocket(proxy, clock, connectTimeoutMs).catch((error: TribError) => {
+    if (error instanceof LocalFailure) throw error;
     const Failure = isRefused(error) ? ProxyRefuses : ConnectionLost;
     const why = error.cause instanceof Error ? reasonOf(error.cause) : noAnswer(connectTimeoutMs);
     const hint = error.remedies.includes(addressQuestion) ? proxyHint : error.remedies;
@@ -153,7 +154,8 @@ function openSocket(
     });
     const onError = (error: Error): void =>
       fail(
-        tlsFailure(address, error, shown) ??
+        outOfDescriptors(error) ??
+          tlsFailure(address, error, shown) ??
           unreachable(address, reasonOf(error), hintFor(error, tls), error),
       );
     // A node that rejects a handshake may close the socket without an error.
@@ -170,6 +172,19 @@ function openSocket(
       resolve(socket);
     });
   });
+}
+
+function outOfDescriptors(error: Error): LocalFailure | undefined {
+  const code = codeOf(firstOf(error));
+  if (code !== 'EMFILE' && code !== 'ENFILE') return undefined;
+  const [owner, setting] = code === 'EMFILE' ? ['this process', 'ulimit -n'] : ['this machine', 'sysctl'];
+  return new LocalFailure(
+    'failed',
+    `Cannot open another connection: ${owner} has reached its limit of open files.`,
+    {
+      hint: `Raise the limit with ${setting}: trib needs several connections for each node.`,
+    },
+  );
 }
 
 export const addressQuestion: Remedy = {

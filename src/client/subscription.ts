@@ -3,12 +3,12 @@
  * would be taken for the reply to the next command.
  */
 import type { Socket } from 'node:net';
-import RedisParser from 'redis-parser';
 import { type Clock, within } from '../core/clock.ts';
-import { messageOf, TribError } from '../core/errors.ts';
+import { TribError } from '../core/errors.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
 import { ConnectionLost, encodeCommands, ReplyError, refusalWithCause } from './command.ts';
 import type { NodeClient } from './node-client.ts';
+import { ReplyParser } from './reply-parser.ts';
 
 export interface SubscriptionOptions {
   readonly clock: Clock;
@@ -53,23 +53,22 @@ export class Subscription {
         if (subscription === undefined) reject(error);
         else subscription.#lost();
       };
-      const parser = new RedisParser({
-        returnBuffers: true,
-        returnReply: (reply: unknown) => {
+      const parser = new ReplyParser({
+        address: client.address,
+        onReply: (reply) => {
+          if (reply instanceof ReplyError) return fail(refusalWithCause(client.address, subscribe, reply));
           const [first, , message] = Array.isArray(reply) ? reply : [];
           const kind = String(first);
-          if (kind === 'message') onMessage(message);
+          if (kind === 'message') onMessage(message as Parameters<typeof onMessage>[0]);
           if (kind === 'pong' && subscription !== undefined) subscription.#pings.shift()?.(true);
           if (kind !== 'subscribe' || subscription !== undefined) return;
           timer.cancel();
           subscription = new Subscription(socket, options);
           resolve(subscription);
         },
-        returnError: (error: Error) =>
-          fail(refusalWithCause(client.address, subscribe, new ReplyError(error.message))),
-        returnFatalError: (error: Error) => fail(new TribError('failed', messageOf(error), { node })),
+        onFailure: fail,
       });
-      socket.on('data', (chunk: Buffer) => parser.execute(chunk));
+      socket.on('data', (chunk: Buffer) => parser.feed(chunk, clock.monotonicMs()));
       socket.on('error', () => {});
       socket.on('close', () => fail(new ConnectionLost(`The connection to ${node} was lost.`, { node })));
       socket.resume();

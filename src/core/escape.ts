@@ -1,8 +1,32 @@
 /** Escapes bytes and control characters, so that they never reach the terminal. */
 
-/** "abc\x00": the bytes as ASCII, others as \xNN. */
+const hexDigits = '0123456789abcdef';
+
+/** "abc\x00": the bytes as ASCII, others as \xNN. It fills a buffer, because `replace` needs an object for each match. */
 export function escapeBytes(bytes: Buffer): string {
-  return bytes.toString('latin1').replace(/[^\x20-\x7e]/g, asHex);
+  const text = Buffer.allocUnsafe(escapedLength(bytes));
+  for (let from = 0, to = 0; from < bytes.length; from++) {
+    const byte = bytes[from] as number;
+    if (isPrintable(byte)) text[to++] = byte;
+    else {
+      text[to++] = 0x5c;
+      text[to++] = 0x78;
+      text[to++] = hexDigits.charCodeAt(byte >> 4);
+      text[to++] = hexDigits.charCodeAt(byte & 15);
+    }
+  }
+  return text.toString('latin1');
+}
+
+/** The length of the result of `escapeBytes`. */
+export function escapedLength(bytes: Buffer): number {
+  let length = 0;
+  for (let at = 0; at < bytes.length; at++) length += isPrintable(bytes[at] as number) ? 1 : 4;
+  return length;
+}
+
+function isPrintable(byte: number): boolean {
+  return byte >= 0x20 && byte <= 0x7e;
 }
 
 /** The name of a key, in bytes or latin1, for messages and events. A backslash is doubled only if it would be misread. */

@@ -4,6 +4,7 @@
  */
 import * as v from 'valibot';
 import { messageOf, type TribError } from './errors.ts';
+import { enforce, limits, OverLimit } from './limits.ts';
 import { foreign } from './secrets.ts';
 
 export function integer(min = 0, max = Number.MAX_SAFE_INTEGER): v.GenericSchema<number> {
@@ -29,9 +30,10 @@ export function parseFile<T>(
 ): T {
   let value: unknown;
   try {
+    enforceDepth(text);
     value = JSON.parse(text);
   } catch (error) {
-    throw invalid(whyNotJson(text, messageOf(error)));
+    throw invalid(error instanceof OverLimit ? error.message : whyNotJson(text, messageOf(error)));
   }
   if (!v.is(v.looseObject({ format: v.literal(format) }), value))
     throw invalid(`its "format" is not "${format}"`);
@@ -44,6 +46,19 @@ export function parseFile<T>(
   const [issue] = result.issues;
   const field = v.getDotPath(issue)?.replaceAll(/\.(\d+)/g, '[$1]');
   throw invalid(`${field} ${issue.input === undefined ? 'is missing' : issue.message}`);
+}
+
+/** Throws an OverLimit for JSON that is nested too deeply, since code that recurses into it would overflow the stack. */
+function enforceDepth(json: string): void {
+  let depth = 0;
+  let isInString = false;
+  for (let at = 0; at < json.length; at++) {
+    const character = json[at];
+    if (character === '"') isInString = !isInString;
+    else if (isInString) at += Number(character === '\\');
+    else if (character === '[' || character === '{') enforce(limits.jsonDepth, ++depth);
+    else if (character === ']' || character === '}') depth--;
+  }
 }
 
 function defaultMessage({ type, expected }: v.BaseIssue<unknown>): string {

@@ -8,6 +8,8 @@ import * as v from 'valibot';
 import { messageOf, TribError } from '../core/errors.ts';
 import { unlessSystemError } from '../core/expected-errors.ts';
 import { folderOfTrib } from '../core/home-folders.ts';
+import { limits } from '../core/limits.ts';
+import { readLimitedSync } from '../core/read-limited.ts';
 import { replaceFile } from '../core/replace-file.ts';
 import { integer, tryParseJson } from '../core/schema.ts';
 import type { Address } from '../protocol/text/addresses.ts';
@@ -141,7 +143,7 @@ export function writeState(dir: string, cluster: LocalCluster): void {
 export function readState(dir: string): LocalCluster | undefined {
   let text: string;
   try {
-    text = readFileSync(join(dir, STATE_FILE), 'utf8');
+    text = readLimitedSync(join(dir, STATE_FILE), limits.manifest).toString();
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined;
     throw new TribError('failed', `${join(dir, STATE_FILE)} cannot be read: ${messageOf(error)}.`);

@@ -3,14 +3,18 @@
  * clients and for each other.
  */
 import { once } from 'node:events';
-import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { createServer, type TLSSocket } from 'node:tls';
 import { holdsCertificate, openTlsSocket, type TlsSettings, tlsSettings } from '../client/tls.ts';
 import type { Clock } from '../core/clock.ts';
 import { messageOf, TribError } from '../core/errors.ts';
+import { reasonOf } from '../core/file-errors.ts';
+import { limits } from '../core/limits.ts';
 import type { Random } from '../core/random.ts';
+import { readLimitedSync } from '../core/read-limited.ts';
+import { foreign } from '../core/secrets.ts';
 import type { GeneratedCertificates } from './certificates.ts';
 
 /** Absolute paths of PEM files. */
@@ -132,8 +136,8 @@ async function handshakeProblem(files: TlsFiles, settings: TlsSettings): Promise
 
 function read(file: string): Buffer {
   try {
-    return readFileSync(file);
+    return readLimitedSync(file, limits.tlsFile);
   } catch (error) {
-    throw new TribError('usage', `The file cannot be read: ${messageOf(error)}.`);
+    throw new TribError('usage', `Cannot read ${foreign(file)}: ${reasonOf(error)}.`);
   }
 }

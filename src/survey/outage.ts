@@ -1,6 +1,6 @@
 /** The questions that a survey asks only if something is wrong: why a node refuses, and what its keys are worth. */
 
-import { ifFailed, NotNow, ProtectedMode, ProxyGone, ReplyError } from '../client/command.ts';
+import { ifFailed, LocalFailure, NotNow, ProtectedMode, ReplyError } from '../client/command.ts';
 import type { NodeClient } from '../client/node-client.ts';
 import type { ClientPool } from '../client/pool.ts';
 import { CertificateExpired, isTlsFailure } from '../client/tls.ts';
@@ -33,7 +33,7 @@ export class NotClustered extends TribError {}
 export function silenceOf(address: Address, error: unknown): Silence {
   if (!(error instanceof TribError || error instanceof ReplyError || error instanceof NodesTextError))
     throw error;
-  if (error instanceof ProxyGone) throw error;
+  if (error instanceof LocalFailure) throw error;
   const reason = messageOf(error);
   if (error instanceof NotClustered) return { address, reason, refusal: 'not-clustered' };
   if (error instanceof ProtectedMode) return { address, reason, refusal: 'protected' };

@@ -1,6 +1,6 @@
 /** Surveys a group: queries all Sentinels, then all masters and replicas that they list. Only reads. */
 
-import { type Command, ifFailed, ProxyGone, type Reply, ReplyError, refusal } from '../client/command.ts';
+import { type Command, ifFailed, LocalFailure, type Reply, ReplyError, refusal } from '../client/command.ts';
 import type { NodeClient, RequestOptions } from '../client/node-client.ts';
 import type { Peer } from '../client/peer.ts';
 import type { ClientPool } from '../client/pool.ts';
@@ -175,7 +175,7 @@ function askOrSilence(pool: ClientPool, address: Address, timeoutMs: number): Pr
 
 /** Throws errors other than a lost connection, a timeout or a refusal of this node. */
 function unanswered(error: unknown): Pick<Server, 'silence' | 'isRefused'> & { readonly view: undefined } {
-  if (!(error instanceof TribError) || error.code === 'auth' || error instanceof ProxyGone) throw error;
+  if (!(error instanceof TribError) || error.code === 'auth' || error instanceof LocalFailure) throw error;
   return { view: undefined, silence: error.message, isRefused: error.reason === 'connection-refused' };
 }
 

@@ -85,12 +85,18 @@ export interface Others {
 /** The passwords of this run, to remove them from errors. */
 export const givenPasswords: string[] = [];
 
+/** The passwords in each command line. Without this cache, each of thousands of words would search them all again. */
+const typedPasswords = new WeakMap<readonly string[], readonly string[]>();
+
 /** Reads the words too, because an error can come before they are parsed. */
 export function secretsOfRun(argv: readonly string[]): string[] {
-  const typed = argv.flatMap((word, at) => {
-    const [flag, value = argv[at + 1]] = /^(?:-a|--(?:(?:cluster-)?from-)?pass)(?:=(.*))?$/s.exec(word) ?? [];
-    return flag === undefined ? [] : (value ?? []);
-  });
+  const typed = typedPasswords.getOrInsertComputed(argv, () =>
+    argv.flatMap((word, at) => {
+      const [flag, value = argv[at + 1]] =
+        /^(?:-a|--(?:(?:cluster-)?from-)?pass)(?:=(.*))?$/s.exec(word) ?? [];
+      return flag === undefined ? [] : (value ?? []);
+    }),
+  );
   return [...givenPasswords, ...secretsOf(process.env), ...typed];
 }
 

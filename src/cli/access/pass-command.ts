@@ -1,7 +1,8 @@
 /** Gets a password from the command of --pass-command, and again when a login is refused: tokens expire. */
 
 import { spawn } from 'node:child_process';
-import { TribError } from '../../core/errors.ts';
+import { messageOf, TribError } from '../../core/errors.ts';
+import { enforce, limits } from '../../core/limits.ts';
 import type { Credentials } from '../../protocol/text/addresses.ts';
 import { decode, requireText } from '../files/text.ts';
 
@@ -65,7 +66,18 @@ function firstLineOf(command: string, name: string): Promise<string> {
       else if (line === '') fail('printed no password');
       else resolve(line);
     };
-    child.stdout.on('data', (chunk: Buffer) => chunks.push(chunk));
+    let size = 0;
+    child.stdout.on('data', (chunk: Buffer) => {
+      size += chunk.length;
+      try {
+        enforce(limits.line, size);
+        chunks.push(chunk);
+      } catch (error) {
+        fail(`printed too much: ${messageOf(error)}`);
+        child.stdout.destroy();
+        child.kill();
+      }
+    });
     child.once('error', ({ message }) => fail(`cannot be started: ${message}`));
     // An agent that the command has started may keep the pipe open.
     child.once('exit', (code, signal) =>

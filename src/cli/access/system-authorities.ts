@@ -3,10 +3,12 @@
  * Like OpenSSL, uses SSL_CERT_FILE and SSL_CERT_DIR, or the default paths of the distributions.
  */
 
-import { readdir, readFile } from 'node:fs/promises';
+import { readdir } from 'node:fs/promises';
 import { delimiter, join } from 'node:path';
 import { rootCertificates } from 'node:tls';
 import { ifSystemError } from '../../core/expected-errors.ts';
+import { limits } from '../../core/limits.ts';
+import { readLimited } from '../../core/read-limited.ts';
 
 /** Debian and Alpine, Fedora and RHEL, openSUSE, macOS and the BSDs. */
 const usualFiles = [
@@ -43,7 +45,7 @@ async function filesIn(folders: readonly string[]): Promise<string[]> {
 
 /** Ignores unreadable files, as OpenSSL does. */
 function textOf(file: string): Promise<string> {
-  return readFile(file, 'latin1').catch(ifSystemError(''));
+  return readLimited(file, limits.tlsFile).then((bytes) => bytes.latin1Slice(), ifSystemError(''));
 }
 
 /** Normalises the certificates, so that duplicates compare equal. */

@@ -1,16 +1,12 @@
 /** Reads a plan or a YAML file, or standard input for "-", in the encodings that editors use. */
 
-import { createReadStream } from 'node:fs';
 import { TribError } from '../../core/errors.ts';
 import { reasonOf } from '../../core/file-errors.ts';
+import { type Limit, limits, OverLimit } from '../../core/limits.ts';
+import { readLimited } from '../../core/read-limited.ts';
 import { foreign } from '../../core/secrets.ts';
 import { beginsAsPlan } from '../../plan/plan-file.ts';
 import { decode } from './text.ts';
-
-/** Enough for 1000 nodes with long names. The YAML parser needs hundreds of times as much memory. */
-const MAX_YAML_KB = 512;
-/** Enough for several steps for each slot. */
-const MAX_PLAN_MB = 64;
 
 export function isStandardInput(file: string): boolean {
   return file === '-';
@@ -23,7 +19,7 @@ export function nameOfFile(file: string): string {
 /** Invalid bytes become U+FFFD. Throws a TribError ("usage"). */
 export async function readNamedFile(
   file: string,
-  { mayBePlan = false, kind = 'a topology file' } = {},
+  { mayBePlan = false, limit = limits.topologyFile } = {},
 ): Promise<string> {
   if (isStandardInput(file) && process.stdin.isTTY === true) {
     throw new TribError(
@@ -35,28 +31,19 @@ export async function readNamedFile(
     );
   }
   try {
-    return decode(await readWithinLimit(file, mayBePlan, kind));
+    const source = isStandardInput(file) ? process.stdin : file;
+    return decode(await readLimited(source, mayBePlan ? planOr(limit) : limit));
   } catch (error) {
-    if (error instanceof TribError) throw error;
-    throw new TribError('usage', `Cannot read ${nameOfFile(file)}: ${reasonOf(error)}.`);
+    const verb = error instanceof OverLimit ? 'use' : 'read';
+    throw new TribError('usage', `Cannot ${verb} ${nameOfFile(file)}: ${reasonOf(error)}.`);
   }
 }
 
-/** Stops at the limit: a pipe or a device has no size, and may have no end. */
-async function readWithinLimit(file: string, mayBePlan: boolean, kind: string): Promise<Buffer> {
-  const tooLarge = (limit: string): TribError =>
-    new TribError('usage', `Cannot use ${nameOfFile(file)}: ${limit}.`);
-  const chunks: Buffer[] = [];
-  let size = 0;
+/** Allows the size of a plan to a file that begins as one. */
+function planOr(other: Limit): (chunks: readonly Buffer[], size: number) => Limit {
   let isPlan = false;
-  for await (const chunk of isStandardInput(file) ? process.stdin : createReadStream(file)) {
-    chunks.push(chunk);
-    size += chunk.length;
-    if (size <= MAX_YAML_KB * 1024) continue;
-    isPlan ||= mayBePlan && beginsAsPlan(decode(Buffer.concat(chunks)));
-    if (!isPlan)
-      throw tooLarge(`${mayBePlan ? 'it is not a plan, and ' : ''}${kind} has at most ${MAX_YAML_KB} KB`);
-    if (size > MAX_PLAN_MB * 1024 * 1024) throw tooLarge(`a plan has at most ${MAX_PLAN_MB} MB`);
-  }
-  return Buffer.concat(chunks);
+  return (chunks, size) => {
+    isPlan ||= size > other.most && beginsAsPlan(decode(Buffer.concat(chunks)));
+    return isPlan ? limits.plan : { ...other, kind: `it is not a plan, and ${other.kind}` };
+  };
 }

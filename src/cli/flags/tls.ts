@@ -1,11 +1,13 @@
 /** TLS flags, with the names of redis-cli; reads the certificate files. */
 
-import { readdir, readFile } from 'node:fs/promises';
+import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { boolean, string } from '@oclif/core/flags';
 import type { TlsSettings } from '../../client/tls.ts';
 import { messageOf, TribError } from '../../core/errors.ts';
 import { ifSystemError } from '../../core/expected-errors.ts';
+import { limits } from '../../core/limits.ts';
+import { readLimited } from '../../core/read-limited.ts';
 import { foreign } from '../../core/secrets.ts';
 import type { Settings } from '../access/settings.ts';
 import { inGroup } from './shared.ts';
@@ -88,10 +90,11 @@ async function authoritiesOf({ cacert, cacertdir, insecure }: TlsFlags, prefix: 
     const names = await readdir(cacertdir).catch((error: unknown) => {
       throw new TribError('usage', `Cannot read the folder of --cacertdir: ${foreign(messageOf(error))}`);
     });
-    const texts = await Promise.all(
-      names.map((name) => readFile(join(cacertdir, name)).catch(ifSystemError(undefined))),
-    );
-    const found = texts.filter((text) => text !== undefined).filter(holdsCertificate);
+    const found: Buffer[] = [];
+    for (const name of names) {
+      const text = await readLimited(join(cacertdir, name), limits.tlsFile).catch(ifSystemError(undefined));
+      if (text !== undefined && holdsCertificate(text)) found.push(text);
+    }
     if (found.length === 0) throw new TribError('usage', `${cacertdir} contains no PEM certificates.`);
     authorities.push(...found);
   }
@@ -99,7 +102,7 @@ async function authoritiesOf({ cacert, cacertdir, insecure }: TlsFlags, prefix: 
 }
 
 function read(file: string, flag: string): Promise<Buffer> {
-  return readFile(file).catch((error: unknown) => {
+  return readLimited(file, limits.tlsFile).catch((error: unknown) => {
     throw new TribError('usage', `Cannot read the file of ${flag}: ${foreign(messageOf(error))}`);
   });
 }

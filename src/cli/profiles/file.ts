@@ -7,6 +7,7 @@ import { advice, joinText, say, type Text } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
 import { reasonOf } from '../../core/file-errors.ts';
 import { folderOfTrib } from '../../core/home-folders.ts';
+import { limits } from '../../core/limits.ts';
 import { replaceFile } from '../../core/replace-file.ts';
 import { foreign, quotedInput } from '../../core/secrets.ts';
 import { suggestionFor } from '../../core/suggest.ts';
@@ -28,7 +29,7 @@ async function load<Result>(interpret: (file: YamlFile, path: string) => Result)
   const name = profileFile();
   const exists = existsSync(name);
   const path = exists ? realpathSync(name) : name;
-  const text = exists ? await readNamedFile(name, { kind: profileFormat.kind }) : '';
+  const text = exists ? await readNamedFile(name, { limit: limits.profiles }) : '';
   return readYaml(text, name, profileFormat, (file) => interpret(file, path));
 }
 

@@ -4,16 +4,23 @@
  */
 
 import type { TextDecoder } from 'node:util';
+import { TribError } from '../../core/errors.ts';
+import { enforce, limits, OverLimit } from '../../core/limits.ts';
 import { decoderFor } from '../files/text.ts';
 import { writeError } from '../process/standard-streams.ts';
 
 const linesByInput = new WeakMap<NodeJS.ReadableStream, AsyncGenerator<string, undefined>>();
 
-/** Returns undefined at the end of the input. */
+/** Returns undefined at the end of the input. Throws a TribError ("usage") for a line above the limit. */
 export async function nextInputLine(): Promise<string | undefined> {
   const { stdin } = process;
   if (stdin.isTTY) return typedLine(stdin);
-  return (await linesByInput.getOrInsertComputed(stdin, () => linesOf(stdin)).next()).value;
+  try {
+    return (await linesByInput.getOrInsertComputed(stdin, () => linesOf(stdin)).next()).value;
+  } catch (error) {
+    if (!(error instanceof OverLimit)) throw error;
+    throw new TribError('usage', `Cannot use standard input: ${error.message}.`);
+  }
 }
 
 /** A terminal delivers one line at a time. Release it afterwards: the keys that pace a move are read from it too. */
@@ -42,6 +49,7 @@ async function* linesOf(input: NodeJS.ReadableStream): AsyncGenerator<string, un
       yield text.slice(0, end);
       text = text.slice(end + 1);
     }
+    enforce(limits.line, text.length);
   }
   text += decoder?.decode() ?? '';
   if (text !== '') yield text;

@@ -118,18 +118,20 @@ function chooseMasters(
   fixed: readonly LayoutNode[],
   presentOf: PresentOf,
 ): LayoutNode[] {
+  const costs = new Map(
+    free.map((node) => {
+      const present = presentOf(node);
+      const rank = present?.hasSlots === true ? 0 : present?.role === 'replica' ? 2 : 1;
+      return [node, rank * 1e6 + crowding(node, fixed)];
+    }),
+  );
   const chosen: LayoutNode[] = [];
   while (chosen.length < count) {
-    const best = minBy(
-      free.filter((node) => !chosen.includes(node)),
-      (node) => {
-        const present = presentOf(node);
-        const rank = present?.hasSlots === true ? 0 : present?.role === 'replica' ? 2 : 1;
-        return rank * 1e6 + crowding(node, [...fixed, ...chosen]);
-      },
-    );
+    const [best] = minBy(costs, ([, cost]) => cost) ?? [];
     if (best === undefined) break;
     chosen.push(best);
+    costs.delete(best);
+    for (const [node, cost] of costs) costs.set(node, cost + crowding(node, [best]));
   }
   return chosen;
 }
@@ -139,8 +141,18 @@ function crowding(node: LayoutNode, others: readonly LayoutNode[]): number {
   return sumOf(others, (other) => (sharesZone(node, other) ? 100 : 0) + (sharesHost(node, other) ? 10 : 0));
 }
 
+/** The key of each node's zone. It is cached, because placement compares every pair of nodes. */
+const zoneKeys = new WeakMap<LayoutNode, string | undefined>();
+
+function zoneKeyOf({ zone }: LayoutNode): string | undefined {
+  return zone === undefined ? undefined : zoneKey(zone);
+}
+
 export function sharesZone(a: LayoutNode, b: LayoutNode): boolean {
-  return a.zone !== undefined && b.zone !== undefined && zoneKey(a.zone) === zoneKey(b.zone);
+  return (
+    a.zone !== undefined &&
+    zoneKeys.getOrInsertComputed(a, zoneKeyOf) === zoneKeys.getOrInsertComputed(b, zoneKeyOf)
+  );
 }
 
 function sharesHost(a: LayoutNode, b: LayoutNode): boolean {
@@ -164,31 +176,46 @@ function placeReplicas(
 ): { node: LayoutNode; master: LayoutNode }[] {
   const open = given.filter(({ master }) => master === undefined);
   const most = Math.ceil(given.length / masters.length);
-  const countOf = (master: LayoutNode): number => given.filter((place) => place.master === master).length;
-  const cost = (node: LayoutNode, master: LayoutNode): number => {
-    const siblings = given
-      .filter((place) => place.master === master && place.node !== node)
-      .map((place) => place.node);
-    const away = presentOf(node)?.master === master ? 0 : 1;
+  const presentMasters = new Map(open.map(({ node }) => [node, presentOf(node)?.master]));
+  const replicas = new Map<LayoutNode | undefined, LayoutNode[]>();
+  const replicasOf = (master: LayoutNode | undefined): LayoutNode[] => replicas.get(master) ?? [];
+  const assign: Assign = (place, master) => {
+    replicas.set(
+      place.master,
+      replicasOf(place.master).filter((node) => node !== place.node),
+    );
+    if (master !== undefined) replicas.set(master, [...replicasOf(master), place.node]);
+    place.master = master;
+  };
+  for (const place of given) assign(place, place.master);
+  const countOf = (master: LayoutNode): number => replicasOf(master).length;
+  const cost: Cost = (node, master, leaving) => {
+    const siblings = replicasOf(master).filter((other) => other !== node && other !== leaving);
+    const away = presentMasters.get(node) === master ? 0 : 1;
     const together = (sharesZone(node, master) ? 1e6 : 0) + (sharesHost(node, master) ? 1e5 : 0);
     return together + 2 * crowding(node, siblings) + away;
   };
   for (const place of open) {
-    const present = presentOf(place.node)?.master;
-    if (present !== undefined && masters.includes(present) && countOf(present) < most) place.master = present;
+    const present = presentMasters.get(place.node);
+    if (present !== undefined && masters.includes(present) && countOf(present) < most) assign(place, present);
   }
   for (const place of open) {
     if (place.master !== undefined) continue;
     const fewest = Math.min(...masters.map(countOf));
     const able = masters.filter((master) => countOf(master) === fewest);
-    place.master = minBy(able, (master) => cost(place.node, master));
+    assign(
+      place,
+      minBy(able, (master) => cost(place.node, master)),
+    );
   }
-  level(masters, open, countOf, cost);
-  exchange(open, cost);
+  level(masters, open, countOf, cost, assign);
+  exchange(open, cost, assign);
   return given.flatMap(({ node, master }) => (master === undefined ? [] : [{ node, master }]));
 }
 
-type Cost = (node: LayoutNode, master: LayoutNode) => number;
+/** `leaving` is a replica of that master which would give way to the node. */
+type Cost = (node: LayoutNode, master: LayoutNode, leaving?: LayoutNode) => number;
+type Assign = (place: Place, master: LayoutNode | undefined) => void;
 
 /** Moves replicas until no master has two more than another, as far as replicas may be moved. */
 function level(
@@ -196,6 +223,7 @@ function level(
   open: readonly Place[],
   countOf: (master: LayoutNode) => number,
   cost: Cost,
+  assign: Assign,
 ): void {
   for (;;) {
     const poorest = minBy(masters, countOf);
@@ -206,22 +234,23 @@ function level(
       (place) => cost(place.node, poorest) - 1e9 * countOf(place.master ?? poorest),
     );
     if (best === undefined) return;
-    best.master = poorest;
+    assign(best, poorest);
   }
 }
 
 /** Swaps the masters of two replicas as long as that lowers their total cost. */
-function exchange(open: readonly Place[], cost: Cost): void {
-  const costOf = (place: Place): number => (place.master === undefined ? 0 : cost(place.node, place.master));
+function exchange(open: readonly Place[], cost: Cost, assign: Assign): void {
   for (let improved = true; improved;) {
     improved = false;
     for (const one of open) {
       for (const other of open) {
-        if (one.master === other.master) continue;
-        const before = costOf(one) + costOf(other);
-        [one.master, other.master] = [other.master, one.master];
-        if (costOf(one) + costOf(other) < before) improved = true;
-        else [one.master, other.master] = [other.master, one.master];
+        const [a, b] = [one.master, other.master];
+        if (a === undefined || b === undefined || a === b) continue;
+        const before = cost(one.node, a) + cost(other.node, b);
+        if (cost(one.node, b, other.node) + cost(other.node, a, one.node) >= before) continue;
+        assign(one, b);
+        assign(other, a);
+        improved = true;
       }
     }
   }

@@ -3,8 +3,10 @@
  * which stops the startup.
  * Source: Redis config.c loadServerConfigFromString, loadServerConfig; server.c main.
  */
-import { readdirSync, readFileSync } from 'node:fs';
+import { readdirSync } from 'node:fs';
 import { basename, dirname, isAbsolute, join, resolve } from 'node:path';
+import { limits } from '../../core/limits.ts';
+import { readLimitedSync } from '../../core/read-limited.ts';
 import { splitArgs } from '../../protocol/resp/split-args.ts';
 import { globMatches } from '../../protocol/text/glob.ts';
 import type { Directive } from './directive.ts';
@@ -111,13 +113,23 @@ function readConfigFile(path: string): string {
   let text = '';
   for (const file of includedFiles(path)) {
     try {
-      text += readFileSync(file, 'latin1');
+      text += readLimitedSync(file, limits.nodeFile).latin1Slice();
     } catch (error) {
       const message = `Fatal error, can't open config file '${file}': ${systemErrorText(error)}`;
       throw new ConfigError(message, `${message}\n`);
     }
   }
   return text;
+}
+
+/** Throws a ConfigError if it cannot be read. */
+function readStandardInput(): string {
+  try {
+    return readLimitedSync(0, limits.nodeFile).latin1Slice();
+  } catch (error) {
+    const message = `Fatal error, can't read config from stdin: ${systemErrorText(error)}`;
+    throw new ConfigError(message, `${message}\n`);
+  }
 }
 
 /** Returns an error text if the command cannot be renamed. */
@@ -260,7 +272,7 @@ export interface LoadOptions {
 export function loadConfig(
   commandLine: CommandLine,
   store: ConfigStore,
-  { readStdin = () => readFileSync(0, 'latin1'), commands, checkUser, sentinel = false }: LoadOptions = {},
+  { readStdin = readStandardInput, commands, checkUser, sentinel = false }: LoadOptions = {},
 ): LoadedConfig {
   const loaded: LoadedConfig = {
     renames: [],

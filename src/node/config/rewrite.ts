@@ -3,7 +3,9 @@
  * Source: Redis config.c rewriteConfig, rewriteConfigReadOldFile, rewriteConfigRewriteLine,
  * rewriteConfigRemoveOrphaned.
  */
-import { readFileSync } from 'node:fs';
+
+import { limits } from '../../core/limits.ts';
+import { readLimitedSync } from '../../core/read-limited.ts';
 import { replaceFile } from '../../core/replace-file.ts';
 import { splitArgs } from '../../protocol/resp/split-args.ts';
 import type { RewriteLine } from './kinds.ts';
@@ -108,7 +110,7 @@ export function rewriteConfigFile(
 ): void {
   let text = '';
   try {
-    text = readFileSync(path, 'latin1');
+    text = readLimitedSync(path, limits.nodeFile).latin1Slice();
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error;
   }

@@ -3,8 +3,8 @@
  * Source: Redis 7.0 sentinel.c sentinelReconnectInstance; hiredis async.c.
  */
 import type { Socket } from 'node:net';
-import RedisParser from 'redis-parser';
-import { encodeCommands, type Reply, ReplyError } from '../../client/command.ts';
+import { encodeCommands, type Reply } from '../../client/command.ts';
+import { ReplyParser } from '../../client/reply-parser.ts';
 import { defer } from '../../core/real-time.ts';
 import type { Dialled } from '../clients/tls/tls.ts';
 import type { Address } from './machine/address.ts';
@@ -31,7 +31,7 @@ export class Links {
   connect(address: Address, connection: Connection): ConnectionHandle {
     const socket = this.#socketTo(address);
     if (socket === undefined) return this.#failed(connection);
-    const link = new OpenLink(socket, connection, this.#events);
+    const link = new OpenLink(address, socket, connection, this.#events);
     this.#open.add(link);
     socket.once('close', () => this.#open.delete(link));
     return link;
@@ -75,17 +75,17 @@ class OpenLink implements ConnectionHandle {
   /** Closed by this end: nothing is reported any more. */
   #isClosed = false;
 
-  constructor(socket: Socket, connection: Connection, events: LinkEvents) {
+  constructor(address: Address, socket: Socket, connection: Connection, events: LinkEvents) {
     this.#socket = socket;
     this.#connection = connection;
     this.#events = events;
-    const parser = new RedisParser({
-      returnBuffers: true,
-      returnReply: (reply: Reply) => this.#receive(reply),
-      returnError: (error: Error) => this.#receive(new ReplyError(error.message)),
-      returnFatalError: () => socket.destroy(),
+    const parser = new ReplyParser({
+      address,
+      onReply: (reply) => this.#receive(reply),
+      onFailure: () => socket.destroy(),
     });
-    socket.on('data', (chunk: Buffer) => parser.execute(chunk));
+    // The time stays 0, because a Sentinel has timeouts of its own for late replies.
+    socket.on('data', (chunk: Buffer) => parser.feed(chunk, 0));
     socket.on('error', () => {});
     socket.once('close', () => {
       if (!this.#isClosed) this.#events.disconnected(this.#connection);

@@ -10,7 +10,8 @@ import { finishedWithoutMoves, type TribEvent } from '../../context/events.ts';
 import type { SeededOptions } from '../../context/options.ts';
 import { within } from '../../core/clock.ts';
 import { TribError } from '../../core/errors.ts';
-import { escapeBytes } from '../../core/escape.ts';
+import { escapeBytes, escapedLength } from '../../core/escape.ts';
+import { enforce, limits, OverLimit } from '../../core/limits.ts';
 import { quotedInput } from '../../core/secrets.ts';
 import { membersOf, withContext, withoutWaiting } from '../../engine/with-context.ts';
 import type { Address } from '../../protocol/text/addresses.ts';
@@ -165,6 +166,8 @@ async function ask(
       reply = await send(pool.whoeverIsAt(address));
     return { type: 'replied', node: address, ok: !(reply instanceof ReplyError), reply: plain(reply) };
   } catch (error) {
+    if (error instanceof OverLimit)
+      return failed(address, `The command has run, but ${error.message}. Read it with redis-cli --raw.`);
     return failed(address, asFailure(error).message);
   }
 }
@@ -173,9 +176,13 @@ function failed(node: Address, reason: string): Replied {
   return { type: 'replied', node, ok: false, reply: `Failed! ${reason}` };
 }
 
-/** Converts a reply to plain data: bytes become text, escaped if they are not valid UTF-8. */
+/** Converts a reply to plain data: bytes become text, escaped if they are not valid UTF-8. Throws an OverLimit. */
 function plain(reply: Reply): unknown {
-  if (Buffer.isBuffer(reply)) return isUtf8(reply) ? reply.toString() : escapeBytes(reply);
+  if (Buffer.isBuffer(reply)) {
+    const isText = isUtf8(reply);
+    enforce(limits.printedValue, isText ? reply.length : escapedLength(reply));
+    return isText ? reply.toString() : escapeBytes(reply);
+  }
   if (reply instanceof Error) return reply.message;
   return Array.isArray(reply) ? reply.map(plain) : reply;
 }

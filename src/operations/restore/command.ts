@@ -13,6 +13,7 @@ import { refuseKeyAsAddress } from '../../cli/usage/split-lists.ts';
 import { repeatPatterns, warnOfSecondAddress, warnOfStrayPattern } from '../../cli/usage/stray-words.ts';
 import { unlessWrong } from '../../cli/usage/usage-error.ts';
 import { TribError } from '../../core/errors.ts';
+import { limits } from '../../core/limits.ts';
 import { parseRanges } from '../../plan/slot-ranges.ts';
 import type { SlotRange } from '../../protocol/slots/slot-set.ts';
 import { output } from './lines.ts';
@@ -97,7 +98,7 @@ export class Restore extends TribCommand {
 
 /** Throws a TribError ("usage"). */
 async function readRanges(file: string): Promise<SlotRange[]> {
-  const text = await readNamedFile(file, { kind: 'a list of slots' });
+  const text = await readNamedFile(file, { limit: limits.slotList });
   const words = text.split(/[\s,]+/).filter((word) => word !== '');
   // The error of the parser would quote a file that may hold anything.
   const ranges = unlessWrong(() => parseRanges(words.join(',')));

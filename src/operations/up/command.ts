@@ -5,7 +5,8 @@ import { passwordFlags } from '../../cli/access/connection.ts';
 import { BareCommand } from '../../cli/base-command.ts';
 import { milliseconds, outputFlags, wholeNumber } from '../../cli/flags/shared.ts';
 import { marked, writeWarning } from '../../cli/views/marks.ts';
-import { TribError } from '../../core/errors.ts';
+import { messageOf, TribError } from '../../core/errors.ts';
+import { enforce, limits } from '../../core/limits.ts';
 import { credentialsFor } from '../../local/password.ts';
 import { adaptDirectives, passwordIn } from './adapt-directives.ts';
 import { addressFlags, listeningOf, refuseProtected } from './address-flags.ts';
@@ -112,6 +113,8 @@ export class Up extends BareCommand {
     }
     if (flags.keep && flags.dir === undefined && !process.env['TRIB_DIR'])
       throw new TribError('usage', '--keep needs --dir.');
+    const sentinels = flags.sentinel ? (flags.sentinels ?? 3) : undefined;
+    refuseTooManyProcesses(flags.masters, flags.replicas, sentinels);
     // Hide the password from the process list.
     if (flags.pass !== undefined || flags.set !== undefined) process.title = 'trib up';
     // These files configure the nodes, not the connections of this process.
@@ -146,7 +149,7 @@ export class Up extends BareCommand {
       ...listeningOf(flags),
       masters: flags.masters,
       replicas: flags.replicas,
-      sentinels: flags.sentinel ? (flags.sentinels ?? 3) : undefined,
+      sentinels,
       firstPort: flags.port,
       firstPlainPort: flags['plain-port'],
       ...server,
@@ -157,6 +160,18 @@ export class Up extends BareCommand {
       detach: flags.detach,
       tls: tlsOfNodes({ ...others, tls, cert, key, cacert }),
       insisted: adapted.nodeTimeoutMs === undefined ? given : given.add('node-timeout'),
+    });
+  }
+}
+
+/** Throws a TribError ("usage"). With Sentinels there is one master. */
+function refuseTooManyProcesses(masters: number, replicas: number, sentinels: number | undefined): void {
+  const count = sentinels === undefined ? masters * (1 + replicas) : 1 + replicas + sentinels;
+  try {
+    enforce(limits.processes, count);
+  } catch (error) {
+    throw new TribError('usage', `Cannot start ${count} processes: ${messageOf(error)}.`, {
+      hint: `Lower ${sentinels === undefined ? '--masters' : '--sentinels'} or --replicas.`,
     });
   }
 }

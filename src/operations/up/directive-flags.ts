@@ -5,6 +5,7 @@ import { string } from '@oclif/core/flags';
 import { nameOfFile, readNamedFile } from '../../cli/files/named-file.ts';
 import type { FlagsOf } from '../../cli/flags/shared.ts';
 import { TribError } from '../../core/errors.ts';
+import { limits } from '../../core/limits.ts';
 import type { Directive } from '../../local/directives.ts';
 import { releaseNames } from '../../node/config/releases.ts';
 import { splitArgs } from '../../protocol/resp/split-args.ts';
@@ -80,7 +81,7 @@ interface ConfigLine {
 
 /** Without comments and empty lines. */
 export async function readConfigLines(file: string): Promise<ConfigLine[]> {
-  return (await readNamedFile(file, { kind: 'a configuration file' }))
+  return (await readNamedFile(file, { limit: limits.directives }))
     .split(/\r\n?|\n/)
     .map((line, at) => ({ text: line.trim(), place: `${nameOfFile(file)}, line ${at + 1}` }))
     .filter(({ text }) => text !== '' && !text.startsWith('#'));

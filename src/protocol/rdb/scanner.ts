@@ -21,7 +21,7 @@ export interface RdbKey extends KeyFacts {
 export type RdbItem =
   { readonly kind: 'key'; readonly key: RdbKey } | { readonly kind: 'function'; readonly code: string };
 
-interface ScanOptions extends Partial<Pick<WalkOptions, 'anyVersion' | 'checksum'>> {
+interface ScanOptions extends Partial<Pick<WalkOptions, 'anyVersion' | 'checksum' | 'fileBytes'>> {
   /** Count bytes after the end of the file instead of refusing them. */
   readonly allowsRest?: boolean;
 }

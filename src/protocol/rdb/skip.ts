@@ -140,6 +140,13 @@ export class ObjectWalk {
     this.#frame = { outer: undefined, pieces, at: 0, left: 1 };
   }
 
+  /** The least number of bytes that the elements still to come need, according to their counts. */
+  get leastBytesLeft(): number {
+    let bytes = 0;
+    for (let frame = this.#frame; frame !== undefined; frame = frame.outer) bytes += frame.left - 1;
+    return bytes;
+  }
+
   /**
    * Moves to the end of the value and calls `visit` for each string. Throws BytesError. After an EndOfInputError, the
    * reader is after the last complete piece; call `advance` again from there when more input has arrived. Every piece

@@ -65,6 +65,8 @@ export interface WalkOptions {
   readonly checksum: boolean;
   /** Read files of unknown versions, as far as their types and opcodes are known. */
   readonly anyVersion?: boolean;
+  /** The size of the file, if it is known. A value that claims to end behind it is refused before its bytes are held. */
+  readonly fileBytes?: number | undefined;
 }
 
 export class RdbWalk {
@@ -134,10 +136,17 @@ export class RdbWalk {
 
   /** Call this after the last chunk. Throws RdbError if the file is incomplete. */
   end(): void {
-    if (!this.#done)
-      throw new RdbError(
-        `${this.#options.name} ended early, after ${this.#consumedBytes + this.#heldBytes} bytes`,
-      );
+    if (!this.#done) throw this.#endedEarly(this.#consumedBytes + this.#heldBytes);
+  }
+
+  #endedEarly(bytes: number): RdbError {
+    return new RdbError(`${this.#options.name} ended early, after ${bytes} bytes`);
+  }
+
+  /** Throws RdbError if the file cannot reach `offset`, which counts from the first byte that is not consumed. */
+  #requireUpTo(offset: number): void {
+    const { fileBytes = Number.POSITIVE_INFINITY } = this.#options;
+    if (this.#consumedBytes + offset > fileBytes) throw this.#endedEarly(fileBytes);
   }
 
   #hold(bytes: Buffer): void {
@@ -169,6 +178,9 @@ export class RdbWalk {
       measured.walk.advance(reader);
     } catch (error) {
       if (!(error instanceof EndOfInputError)) throw this.#toRdbError(error, itemStart);
+      this.#requireUpTo(
+        Math.max(reader.end + error.missingBytes, reader.offset + measured.walk.leastBytesLeft),
+      );
       measured.at = reader.offset;
       return false;
     }
@@ -191,6 +203,7 @@ export class RdbWalk {
     } catch (error) {
       if (!(error instanceof EndOfInputError) || !this.#isIncomplete(reader, itemStart))
         throw this.#toRdbError(error, itemStart);
+      this.#requireUpTo(reader.end + error.missingBytes);
       if (this.#options.checksum) this.#crc.update(reader.bytes, 0, itemStart);
       return itemStart;
     }

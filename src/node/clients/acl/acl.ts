@@ -3,8 +3,9 @@
  * Source: Redis acl.c.
  */
 
-import { readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
+import { limits } from '../../../core/limits.ts';
+import { readLimitedSync } from '../../../core/read-limited.ts';
 import { replaceFile } from '../../../core/replace-file.ts';
 import type { Command, CommandTable } from '../../commands/table/table.ts';
 import { systemErrorText, toPath } from '../../config/special.ts';
@@ -257,7 +258,7 @@ export class Acl {
     const filename = this.#parts.config.text('aclfile');
     let text: string;
     try {
-      text = readFileSync(this.#path, 'latin1');
+      text = readLimitedSync(this.#path, limits.nodeFile).latin1Slice();
     } catch (reason) {
       return `Error loading ACLs, opening file '${filename}': ${systemErrorText(reason)}`;
     }

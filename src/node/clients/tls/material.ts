@@ -3,10 +3,12 @@
  * Source: Redis tls.c tlsConfigure, createSSLContext, parseProtocolsConfig.
  */
 import { constants } from 'node:crypto';
-import { readdirSync, readFileSync } from 'node:fs';
+import { readdirSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { createSecureContext, type SecureContext, type SecureContextOptions } from 'node:tls';
 import { cipherList, holdsCertificate, type TlsSettings, tlsErrorText } from '../../../client/tls.ts';
+import { limits } from '../../../core/limits.ts';
+import { readLimitedSync } from '../../../core/read-limited.ts';
 import type { Config } from '../../config/config.ts';
 import { systemErrorText, toPath } from '../../config/special.ts';
 
@@ -128,7 +130,7 @@ function authoritiesOf(config: Config): Buffer[] {
     const path = pathOf(config, folder);
     const entries = orConfigError(() => readdirSync(path, { withFileTypes: true }), what);
     for (const entry of entries.filter((found) => !found.isDirectory())) {
-      const text = orConfigError(() => readFileSync(join(path, entry.name)), what);
+      const text = orConfigError(() => readLimitedSync(join(path, entry.name), limits.tlsFile), what);
       if (holdsCertificate(text)) authorities.push(text);
     }
   }
@@ -164,7 +166,7 @@ function contextOf(options: SecureContextOptions, what: string): SecureContext {
 const pathOf = (config: Config, file: string): string => resolve(toPath(config.text('dir')), toPath(file));
 
 function read(config: Config, file: string, what: string): Buffer {
-  return orConfigError(() => readFileSync(pathOf(config, file)), what);
+  return orConfigError(() => readLimitedSync(pathOf(config, file), limits.tlsFile), what);
 }
 
 function orConfigError<T>(readIt: () => T, what: string): T {

@@ -7,8 +7,10 @@
 import { closeSync, fsyncSync, openSync, readFileSync, rmSync, statSync, writeSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { messageOf } from '../../../core/errors.ts';
+import { limits } from '../../../core/limits.ts';
 import { linkFile, renameFile, syncFolder } from '../../../core/platform/files.ts';
 import { startIdOf, stillRuns } from '../../../core/platform/processes.ts';
+import { readLimitedSync } from '../../../core/read-limited.ts';
 
 /** The file is in use by another node or unusable. The message is Redis's. */
 export class ConfFileError extends Error {
@@ -72,7 +74,7 @@ export class ConfFile implements ConfStore {
   /** Undefined if the file does not exist or is empty (redis-server creates an empty one to lock it). */
   read(): string | undefined {
     try {
-      const text = readFileSync(this.path, 'latin1');
+      const text = readLimitedSync(this.path, limits.nodeFile).latin1Slice();
       return text === '' ? undefined : text;
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined;

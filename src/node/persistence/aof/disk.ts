@@ -13,12 +13,13 @@ import {
   ftruncateSync,
   mkdirSync,
   openSync,
-  readFileSync,
   statSync,
   unlinkSync,
 } from 'node:fs';
 import { open } from 'node:fs/promises';
+import { limits } from '../../../core/limits.ts';
 import { append, openToAppend, renameFile, syncFolder } from '../../../core/platform/files.ts';
+import { readLimitedSync } from '../../../core/read-limited.ts';
 
 export interface Disk {
   exists(path: string): boolean;
@@ -83,7 +84,7 @@ export const systemDisk: Disk = {
     if (!this.isFolder(path)) mkdirSync(path, 0o755);
   },
   sizeOf: (path) => statSync(path).size,
-  readText: (path) => readFileSync(path, 'latin1'),
+  readText: (path) => readLimitedSync(path, limits.nodeFile).latin1Slice(),
   pieces: piecesOf,
   openToAppend: (path) => openToAppend(path, 0o644),
   openNew: (path) => openToAppend(path, 0o644, constants.O_TRUNC),
