@@ -30,13 +30,15 @@ export function followersIn(tokens: readonly Token[]): Follower[] {
   const followers: Follower[] = [];
   let before: Token | undefined;
   let isAfterCluster = false;
-  for (const [at, token] of tokens.entries()) {
+  const args = tokens.filter(({ type }) => type === 'arg');
+  // An address has at most two words, HOST and PORT.
+  const nextArgs = new Map(args.map((token, at) => [token, args[at + 1]?.input]));
+  for (const token of tokens) {
     const { type, input: word } = token;
     // As in redis-cli, more weights may follow the first. They count as its value.
     if (type === 'arg' && before?.type === 'flag' && before.flag === 'weight' && word.includes('=')) continue;
     if (type === 'arg') {
-      const rest = tokens.slice(at).flatMap((one) => (one.type === 'arg' ? one.input : []));
-      const address = unlessWrong(() => takeEndpoint(rest))?.endpoint;
+      const address = unlessWrong(() => takeEndpoint([word, nextArgs.get(token) ?? []].flat()))?.endpoint;
       if (before?.type === 'flag')
         followers.push({ flag: before.flag, value: before.input, word, address, isAfterCluster });
       isAfterCluster ||= address !== undefined || isProfileName(word);

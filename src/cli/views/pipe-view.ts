@@ -147,9 +147,9 @@ export class PipeView implements View {
   #replied({ node, ok, reply }: TribEvent & { type: 'replied' }, own: readonly Text[] | undefined): void {
     this.#replies[ok ? 'ok' : 'failed']++;
     if (own === undefined)
-      this.#session.writeData(
-        `${formatAddress(node)}: ${rawText(reply, this.#session.dialect?.delimiter)}\n`,
-      );
+      // Joining the parts would copy a large value once more.
+      for (const part of [`${formatAddress(node)}: `, rawText(reply, this.#session.dialect?.delimiter), '\n'])
+        this.#session.writeData(part);
     else this.#print(...own);
   }
 
