@@ -35,7 +35,7 @@ interface ParserOptions {
 
 export class ReplyParser {
   readonly #options: ParserOptions;
-  readonly #parser: RedisParser & Incomplete;
+  readonly #parser: RedisParser;
   /** The bytes of the reads since the last complete reply. */
   #replyBytes = 0;
   /** When the first byte of an incomplete line arrived. */
@@ -53,7 +53,7 @@ export class ReplyParser {
       returnReply: onReply,
       returnError: onReply,
       returnFatalError: () => this.#fail(''),
-    }) as RedisParser & Incomplete;
+    });
   }
 
   /** `arrivedMs` is the monotonic time of the read. */
@@ -72,7 +72,7 @@ export class ReplyParser {
   }
 
   #checkIncomplete(readBytes: number, arrivedMs: number): void {
-    const { buffer, offset, bigStrSize, totalChunkSize, arrayCache } = this.#parser;
+    const { buffer, offset, bigStrSize, totalChunkSize, arrayCache } = this.#parser as unknown as Incomplete;
     if (buffer === null) return;
     enforce(limits.replyDepth, arrayCache.length);
     for (const { length } of arrayCache) enforce(limits.replyElements, length);
