@@ -96,11 +96,14 @@ nodes:
   });
 
   it.each<[string, string]>([
-    ['replicas:1\rnodes: [a:1]\r', 'line 1: missing space after "replicas:"'],
-    ['replicas:1\nnodes: [a:1]\n', 'line 1: missing space after "replicas:"'],
-    ['nodes:\n  - a:1\nmasters:1\n', 'line 3: missing space after "masters:"'],
-    ['nodes:\n  - a:1\n  - address:10.0.0.1:1\n', 'line 3: missing space after "address:"'],
-    ['nodes:\n  - address: a:1\n    zone:b\n', 'line 3: missing space after "zone:"'],
+    ['replicas:1\rnodes: [a:1]\r', 'line 1: the name of a field needs a colon and a space after it'],
+    ['replicas:1\nnodes: [a:1]\n', 'line 1: the name of a field needs a colon and a space after it'],
+    ['nodes:\n  - a:1\nmasters:1\n', 'line 3: a quote, a bracket, a comma, or the space after a colon'],
+    ['nodes:\n  - a:1\n  - address:10.0.0.1:1\n', 'line 3: "address:10.0.0.1:1" is not an address'],
+    [
+      'nodes:\n  - address: a:1\n    zone:b\n',
+      'line 3: a quote, a bracket, a comma, or the space after a colon',
+    ],
     ['nodes:\n  - { address: a:1, role:master }\n', 'line 2: missing space after "role:"'],
   ])('report a missing space with its line: %j', async (text, message) => {
     await expect(parse(text)).rejects.toThrow(message);

@@ -30,13 +30,16 @@ export async function readNamedFile(
       },
     );
   }
-  try {
-    const source = isStandardInput(file) ? process.stdin : file;
-    return decode(await readLimited(source, mayBePlan ? planOr(limit) : limit));
-  } catch (error) {
+  const source = isStandardInput(file) ? process.stdin : file;
+  const text = await readLimited(source, mayBePlan ? planOr(limit) : limit).then(decode, (error: unknown) => {
     const verb = error instanceof OverLimit ? 'use' : 'read';
     throw new TribError('usage', `Cannot ${verb} ${nameOfFile(file)}: ${reasonOf(error)}.`);
-  }
+  });
+  if (!text.includes('\0')) return text;
+  throw new TribError(
+    'usage',
+    `Cannot use ${nameOfFile(file)}: it is not text in UTF-8, or in UTF-16 with a byte order mark. Save it as UTF-8.`,
+  );
 }
 
 /** Allows the size of a plan to a file that begins as one. */

@@ -3,18 +3,14 @@
 import { TextDecoder } from 'node:util';
 import { TribError } from '../../core/errors.ts';
 
-/**
- * Returns a decoder for the text that begins with these bytes: UTF-8 or UTF-16, with or without a byte-order mark, which
- * it removes. ASCII in UTF-16 has a zero byte in each character. Invalid bytes become U+FFFD.
- */
-export function decoderFor(start: Uint8Array): TextDecoder {
-  const [first, second] = start;
-  const isLittle = (first === 0xff && second === 0xfe) || (first !== 0 && second === 0);
-  const isBig = (first === 0xfe && second === 0xff) || (first === 0 && second !== 0 && start.length > 1);
-  return new TextDecoder(isLittle ? 'utf-16le' : isBig ? 'utf-16be' : 'utf-8');
+const encodingsByMark: Readonly<Record<string, string>> = { fffe: 'utf-16le', feff: 'utf-16be' };
+
+/** Returns a decoder for UTF-8, or for UTF-16 if `start` has its byte order mark. Invalid bytes become U+FFFD. */
+export function decoderFor(start: Buffer): TextDecoder {
+  return new TextDecoder(encodingsByMark[start.toString('hex', 0, 2)]);
 }
 
-export function decode(bytes: Uint8Array): string {
+export function decode(bytes: Buffer): string {
   return decoderFor(bytes).decode(bytes);
 }
 

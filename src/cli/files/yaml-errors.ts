@@ -9,9 +9,9 @@ const reasons: { readonly [Code in YAMLError['code']]?: string } = {
   DUPLICATE_KEY: 'this field is set twice',
   BAD_ALIAS: 'this name (*) refers to nothing above it (&)',
   BLOCK_AS_IMPLICIT_KEY: 'two fields are on one line',
-  MULTILINE_IMPLICIT_KEY: 'a colon is missing after the name of a field',
+  MULTILINE_IMPLICIT_KEY: 'the name of a field needs a colon and a space after it',
   BAD_DQ_ESCAPE: 'unknown escape sequence in double quotes; use single quotes',
-  MISSING_CHAR: 'a quote, a bracket or a comma is missing',
+  MISSING_CHAR: 'a quote, a bracket, a comma, or the space after a colon is missing',
   UNEXPECTED_TOKEN: 'unexpected character; check quotes and brackets',
 };
 

@@ -33,8 +33,6 @@ export interface Fields {
 export interface YamlFormat {
   /** Such as "a topology file". */
   readonly kind: string;
-  /** The names of all fields, to recognise a missing space after them. */
-  readonly fields: readonly string[];
   /** Says where the format is described. */
   readonly hint: string;
 }
@@ -56,17 +54,9 @@ export async function readYaml<Result>(
       hint: format.hint,
     });
   const file = new YamlFile(yaml, text, name, format);
-  try {
-    const [error] = [...file.document.errors, ...file.document.warnings];
-    if (error !== undefined) throw file.wrong(error.pos[0], reasonOfYaml(error, lineAt(text, error.pos[0])));
-    return interpret(file);
-  } catch (error) {
-    // YAML reads "replicas:1" as a string and reports another error, often in another line.
-    const missingSpace = `(^[ \\t]*(?:- +)?|^[^#"'\\n]*[{,] *)(${format.fields.join('|')}):(?=[^ \\t\\n,}])`;
-    const found = new RegExp(missingSpace, 'm').exec(text);
-    if (found === null) throw error;
-    throw file.wrong(found.index + (found[1] ?? '').length, `missing space after "${found[2]}:"`);
-  }
+  const [error] = [...file.document.errors, ...file.document.warnings];
+  if (error !== undefined) throw file.wrong(error.pos[0], reasonOfYaml(error, lineAt(text, error.pos[0])));
+  return interpret(file);
 }
 
 /** Reads token by token, and so stops before the text has cost much time or stack. */
@@ -179,6 +169,10 @@ export class YamlFile {
         merged.push(...maps.map((item) => this.#fields(item, known, 'a merged value', keyAt, merges)));
         continue;
       }
+      // YAML reads "role:master" as one name. The part after the colon may be a password, so it is not quoted.
+      const [start = ''] = name.split(':', 1);
+      if (start !== name && known?.includes(start))
+        throw this.wrong(keyAt, `missing space after "${start}:"`);
       if (known?.includes(name) === false)
         throw this.wrong(
           keyAt,

@@ -22,7 +22,6 @@ const usePassCommand = 'use pass-command, a command that prints it';
 
 export const profileFormat: YamlFormat = {
   kind: 'a file of profiles',
-  fields: ['profiles', ...profileFields],
   hint: 'For the format, see: trib help profile',
 };
 

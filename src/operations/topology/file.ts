@@ -27,11 +27,7 @@ export async function layoutIn(file: string): Promise<Layout> {
 export async function parseTopologyFile(text: string, name: string): Promise<Layout> {
   if (text.length > quicklyParsedLength && !/\bnodes["']?\s*:/.test(text))
     throw new TribError('usage', `${name} is not a topology file: "nodes" is missing.`);
-  const format = {
-    kind: 'a topology file',
-    fields: [...topFields, ...nodeFields],
-    hint: 'For the format, see: trib help apply',
-  };
+  const format = { kind: 'a topology file', hint: 'For the format, see: trib help apply' };
   return readYaml(text, name, format, parseLayout);
 }
 

@@ -20,12 +20,16 @@ describe('files on the command line', () => {
     ['UTF-8 with a mark, as Notepad saves it', Buffer.from(`\ufeff${text}`)],
     ['UTF-16 with a mark, as PowerShell saves it', Buffer.from(`\ufeff${text}`, 'utf16le')],
     ['UTF-16 with a mark, big end first', swapped(Buffer.from(`\ufeff${text}`, 'utf16le'))],
-    ['UTF-16 without a mark', utf16],
-    ['UTF-16 without a mark, big end first', swapped(utf16)],
   ])('can be %s', async (_, bytes) => {
     const file = join(dir, 'file.yaml');
     writeFileSync(file, bytes);
     expect(await readNamedFile(file)).toBe(text);
+  });
+
+  it.each([utf16, swapped(utf16)])('cannot be UTF-16 without a mark', async (bytes) => {
+    const file = join(dir, 'file.yaml');
+    writeFileSync(file, bytes);
+    await expect(readNamedFile(file)).rejects.toThrow('with a byte order mark. Save it as UTF-8.');
   });
 
   it('can be standard input', async () => {
