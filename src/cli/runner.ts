@@ -305,8 +305,7 @@ export class Runner {
       ];
     if (event.type === 'interrupted') {
       this.#left = event.left;
-      const continueWith = commandsToContinue(this.#run, event.left);
-      return [{ ...event, continueWith, goOn: continueWith }];
+      return [{ ...event, continueWith: commandsToContinue(this.#run, event.left) }];
     }
     if (event.type === 'finished' && this.#session.isTerminal) {
       // The ending has them.

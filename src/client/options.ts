@@ -15,27 +15,22 @@ export interface ClientOptions extends ConnectionOptions, LoginOptions, NameOpti
   readonly noTouch?: boolean;
   /** Takes the place of `proxy` for the source of an import, a sync or a comparison. */
   readonly sourceProxy?: SocksProxy | undefined;
-  /** The credentials belong to one cluster: do not try them at an address only to learn whether it is a member. */
+  /** @internal The credentials belong to one cluster: do not try them at an address only to learn whether it is a member. */
   readonly onlyMembers?: boolean;
-  /** The server has no cluster mode, and counts as one master with all slots. The operation sets this. */
+  /** @internal The server has no cluster mode, and counts as one master with all slots. The operation sets this. */
   readonly standalone?: boolean | undefined;
   /** @internal True for the connections to the source of a copy, which has flags of its own. */
   readonly isOfSource?: boolean | undefined;
-  /** Waits for nodes that reply LOADING or BUSY. The operation sets this. */
+  /** @internal Waits for nodes that reply LOADING or BUSY. The operation sets this. */
   readonly waiting?: Waiting | undefined;
-  /** Called with the members of the cluster each time trib has read them. */
+  /** @internal Called with the members of the cluster each time trib has read them. */
   readonly onSurvey?: ((cluster: { nodes: readonly (Peer & { hostname: string })[] }) => void) | undefined;
-  /** Called after each request that has got a reply, or has failed for lack of one. */
+  /** @internal Called after each request that has got a reply, or has failed for lack of one. */
   readonly onReach?: ((address: Address, hasReplied: boolean) => void) | undefined;
   /** Default timeout of a request. */
   readonly replyTimeoutMs: number;
   /** How long a repeatable request is retried after the connection breaks; 10 s by default. */
   readonly retryTimeoutMs?: number;
-  /**
-   * The former name of `retryTimeoutMs`.
-   * @deprecated Use `retryTimeoutMs`.
-   */
-  readonly patienceMs?: number;
 }
 
 export const defaultClientOptions: ClientOptions = {

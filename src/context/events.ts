@@ -132,8 +132,6 @@ export type TribEvent =
       readonly left: readonly Step[];
       /** Command lines that resume it, if it was started from a command line. */
       readonly continueWith?: readonly string[];
-      /** @deprecated Use `continueWith`. */
-      readonly goOn?: readonly string[];
     }
   /** A node's reply to a command of the operator. Bytes that are not valid text are lost. */
   | { readonly type: 'replied'; readonly node: Address; readonly ok: boolean; readonly reply: unknown }

@@ -10,14 +10,12 @@ export function openPool(options: OperationOptions, defaults: Partial<ClientOpti
   const { credentials, tls, client, copySetup, clock = systemClock } = options;
   const names = new CertificateNames();
   names.noteGiven((options as Partial<SeededOptions>).seeds ?? []);
-  const renamed = client?.patienceMs === undefined ? {} : { retryTimeoutMs: client.patienceMs };
   return new ClientPool(
     {
       ...defaultClientOptions,
       createsUsers: copySetup === true,
       names,
       ...defaults,
-      ...renamed,
       ...client,
       credentials,
       tls,

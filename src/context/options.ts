@@ -11,12 +11,6 @@ import type { Address, Credentials } from '../protocol/text/addresses.ts';
 import type { Pace } from '../throttle/pace.ts';
 import type { RestartMeans } from './restart-options.ts';
 
-/** `ClientOptions` as released, where `patienceMs` was required. */
-export type PublicClientOptions = ClientOptions & {
-  /** The former name of `retryTimeoutMs`. */
-  readonly patienceMs: number;
-};
-
 export interface OperationOptions extends SafetyOptions, RestartMeans {
   /** The user and password for the nodes. They override those of a URL in `seeds`. */
   readonly credentials?: Credentials | undefined;
@@ -75,7 +69,7 @@ export interface OperationOptions extends SafetyOptions, RestartMeans {
    * while a copy or a load advances.
    */
   readonly joinTimeoutMs?: number | undefined;
-  /** Pauses or throttles running moves. Each operation needs its own. */
+  /** @internal Pauses or throttles running moves. Each operation needs its own. */
   readonly pace?: Pace | undefined;
 }
 

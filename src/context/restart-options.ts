@@ -27,7 +27,7 @@ export interface RestartMeans {
   readonly restartNode?: ((node: NodeToRestart, signal: AbortSignal) => Promise<void>) | undefined;
   /** Limit for `restartNode`, and again for the node to return, load its data and catch up. Default: 5 min without progress. */
   readonly restartTimeoutMs?: number | undefined;
-  /** A record of unconfirmed restarts, so that a run that continues after a crash restarts no node twice. */
+  /** @internal A record of unconfirmed restarts, so that a run that continues after a crash restarts no node twice. */
   readonly pendingRestarts?: PendingRestarts | undefined;
 }
 

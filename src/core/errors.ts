@@ -91,9 +91,9 @@ export class TribError extends Error {
   retryable: boolean;
   /** Whether keys were lost. Only the failure of a move sets it. */
   data: DataState | undefined;
-  /** The message, with its lines and commands as data. */
+  /** @internal The message, with its lines and commands as data. */
   readonly text: Text;
-  /** The hint as data, without the sentence that nothing was changed. */
+  /** @internal The hint as data, without the sentence that nothing was changed. */
   readonly remedies: readonly Remedy[];
   readonly #unchanged: boolean;
 

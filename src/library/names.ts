@@ -3,156 +3,16 @@ import { distance } from 'fastest-levenshtein';
 import { TribError } from '../core/errors.ts';
 import { suggestionFor } from '../core/suggest.ts';
 import { membersOf } from '../engine/with-context.ts';
-import type { MoveOptions } from '../plan/plan.ts';
+import { type Schemas, schemas } from './options.ts';
 
-/**
- * One list serves all operations, because a program may pass the same object to several. `checked` in
- * library/operations.ts does not compile for an operation with an option that is missing here.
- */
-const knownOptions = [
-  'add',
-  'allowDataLoss',
-  'allowDowntime',
-  'allowEviction',
-  'allowFewMasters',
-  'appliesLater',
-  'approve',
-  'biggest',
-  'byPrefix',
-  'client',
-  'clock',
-  'command',
-  'copy',
-  'copySetup',
-  'count',
-  'credentials',
-  'cutoverTimeoutMs',
-  'database',
-  'deleteOldCopies',
-  'depth',
-  'dir',
-  'dryRun',
-  'durable',
-  'exclude',
-  'failOnDoubt',
-  'file',
-  'for',
-  'from',
-  'fromDb',
-  'fromMaster',
-  'functions',
-  'hottest',
-  'ifExists',
-  'ifNotExists',
-  'ignoreLaggingReplicas',
-  'includeMoving',
-  'joinTimeoutMs',
-  'journalDir',
-  'judge',
-  'keys',
-  'keysPerSecond',
-  'layout',
-  'master',
-  'match',
-  'maxCopyBytes',
-  'maxLagMs',
-  'maxLoadPercent',
-  'measureMs',
-  'monitor',
-  'moveOptions',
-  'name',
-  'newNode',
-  'node',
-  'nodes',
-  'noPromote',
-  'noSave',
-  'noTtl',
-  'ofGroup',
-  'oldId',
-  'only',
-  'onlyDb0',
-  'pace',
-  'partial',
-  'pendingRestarts',
-  'plan',
-  'printLines',
-  'prune',
-  'random',
-  'range',
-  'ranges',
-  'recoversAll',
-  'redirectTimeMs',
-  'rejoin',
-  'remove',
-  'replace',
-  'replaceTarget',
-  'replica',
-  'replicas',
-  'replicaTimeoutMs',
-  'request',
-  'reset',
-  'restartNode',
-  'restartTimeoutMs',
-  'rewrite',
-  'rollBack',
-  'savePlan',
-  'searchOwners',
-  'secretValue',
-  'seeds',
-  'separateVolumes',
-  'separator',
-  'serveAtOnce',
-  'signal',
-  'sinceMs',
-  'skipUnreachable',
-  'slots',
-  'source',
-  'sourceCredentials',
-  'sourceTls',
-  'spread',
-  'standalone',
-  'startOver',
-  'stateDir',
-  'timeoutMs',
-  'tls',
-  'to',
-  'toDb',
-  'ttlToleranceMs',
-  'type',
-  'until',
-  'value',
-  'values',
-  'waitForNodesMs',
-  'waitServing',
-  'waitsForSeed',
-  'watchMs',
-  'withUnreachable',
-  'zones',
-] as const;
+type NamesIn<Shape> = Shape extends unknown ? keyof Shape : never;
+export type KnownOption = NamesIn<Schemas['common'] | Schemas['operations'][keyof Schemas['operations']]>;
 
-export type KnownOption = (typeof knownOptions)[number];
+/** Every operation knows the options of all others, because a program may pass the same object to several. */
+function knownOptions({ common, operations }: Schemas): string[] {
+  return [...new Set([common, ...Object.values(operations)].flatMap(Object.keys))].sort();
+}
 
-const moveOptions: Readonly<Record<keyof MoveOptions, true>> = {
-  timeoutMs: true,
-  isTimeoutFixed: true,
-  pipeline: true,
-  replace: true,
-  maxPauseMs: true,
-  isPauseFixed: true,
-  bigKeys: true,
-  keysPerSecond: true,
-  engine: true,
-  allowEviction: true,
-  failOnDoubt: true,
-  ignoreLaggingReplicas: true,
-  replicaTimeoutMs: true,
-  maxLoadPercent: true,
-  durable: true,
-  noSave: true,
-  noPromote: true,
-  redirectTimeMs: true,
-};
-const known: ReadonlySet<string> = new Set(knownOptions);
 /** These options narrow the keys that an operation touches. */
 const narrowing = ['match', 'exclude', 'type', 'noTtl', 'database', 'fromDb', 'toDb', 'onlyDb0', 'ranges'];
 
@@ -172,24 +32,23 @@ function resemblesDryRun(name: string): boolean {
   );
 }
 
-function withSuggestion(name: string): string {
+function withSuggestion(name: string, known: readonly string[]): string {
   // Too many known names resemble a short one.
   const meant =
-    name.length < 6
-      ? knownOptions.find((known) => sorted(known) === sorted(name))
-      : suggestionFor(name, knownOptions);
+    name.length < 6 ? known.find((one) => sorted(one) === sorted(name)) : suggestionFor(name, known);
   return `${JSON.stringify(name)}${meant === undefined ? '' : ` (did you mean "${meant}"?)`}`;
 }
 
 /** Returns the option that stands for a flag such as "--allow-data-loss", if there is one. */
 export function optionFor(flag: string): string | undefined {
   const name = flag.slice(2).replace(/-(.)/g, (_, letter: string) => letter.toUpperCase());
-  if (known.has(name)) return name;
-  return name in moveOptions ? `moveOptions.${name}` : undefined;
+  const all = schemas();
+  if (knownOptions(all).includes(name)) return name;
+  return name in all.move ? `moveOptions.${name}` : undefined;
 }
 
 /** `shape` has the options of the operation that choose keys. Throws a TribError ("usage"). */
-export function checkNames(options: object, shape: object): void {
+export function checkNames(options: object, shape: object, all: Schemas): void {
   const members = new Map<string, unknown>(Object.entries(membersOf(options)));
   // Parsers of command lines return both spellings, which is harmless as long as they agree.
   const isTypo = ([name, value]: [string, unknown]): boolean =>
@@ -203,15 +62,19 @@ export function checkNames(options: object, shape: object): void {
     if (members.get('dryRun') !== true && entries.some(([name, value]) => value && resemblesDryRun(name)))
       throw new TribError('usage', `"dryRun" has no effect inside "${place}". Put it beside "seeds".`);
   }
+  const known = knownOptions(all);
   // Inherited members, such as the methods of a class, are no options.
-  const unknown = namesIn(options).filter((name) => !known.has(name) && !resemblesDryRun(name));
+  const unknown = namesIn(options).filter((name) => !known.includes(name) && !resemblesDryRun(name));
   if (unknown.length > 0)
-    throw new TribError('usage', `Unknown options: ${unknown.map(withSuggestion).join(', ')}.`);
-  const ofMove = namesIn(members.get('moveOptions') ?? {}).filter((name) => !(name in moveOptions));
+    throw new TribError(
+      'usage',
+      `Unknown options: ${unknown.map((name) => withSuggestion(name, known)).join(', ')}.`,
+    );
+  const ofMove = namesIn(members.get('moveOptions') ?? {}).filter((name) => !(name in all.move));
   if (ofMove.length > 0)
     throw new TribError(
       'usage',
-      `Unknown moveOptions: ${ofMove.join(', ')}. Use ${Object.keys(moveOptions).join(', ')}.`,
+      `Unknown moveOptions: ${ofMove.join(', ')}. Use ${Object.keys(all.move).join(', ')}.`,
     );
   // An operation that chooses no keys may share its object of options with one that does.
   const choosesKeys = narrowing.some((name) => name in shape && name !== 'database');

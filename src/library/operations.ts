@@ -57,16 +57,7 @@ import { type Address, chosenDatabase, type Endpoint, parseEndpoints } from '../
 import { targetDatabase } from '../transfer/live/slash-zero.ts';
 import { checkNames, type KnownOption } from './names.ts';
 import { withOptionHints } from './option-hints.ts';
-import {
-  commonShape,
-  isRecord,
-  moveShape,
-  type RequestShape,
-  refuseWrong,
-  requestShapes,
-  type Shape,
-  shapes,
-} from './options.ts';
+import { isRecord, refuseWrong, type Schemas, schemas } from './options.ts';
 import {
   addNodeRequest,
   checkedRequest,
@@ -134,15 +125,20 @@ function urlsIn(seeds: unknown): string[] {
   return [seeds].flat().filter((seed) => typeof seed === 'string');
 }
 
-/** Refuses wrong options, and keeps their passwords out of messages. */
+/** Only the command line gives these options. The library refuses them, and its declarations leave them out. */
+type Hook = 'appliesLater' | 'judge' | 'pendingRestarts' | 'printLines' | 'recoversAll' | 'waitsForSeed';
+
+/** Refuses wrong options, and keeps their passwords out of messages. It does not compile for an option without a schema. */
 function checked<Options extends OperationOptions>(
-  shape: Shape,
-  operation: Operation<Options> & NoInfer<Record<Exclude<keyof Options, KnownOption>, 'not in knownOptions'>>,
+  name: keyof Schemas['operations'],
+  operation: Operation<Options> &
+    NoInfer<Record<Exclude<keyof Options, KnownOption | Hook>, 'has no schema'>>,
 ): PublicOperation<Options> {
   return async function* (options) {
-    if (isRecord(options)) checkNames(options, shape);
-    refuseWrong(options, { ...shape, ...commonShape }, 'options');
-    refuseWrong(Reflect.get(options, 'moveOptions') ?? {}, moveShape, 'options');
+    const all = schemas();
+    if (isRecord(options)) checkNames(options, all.operations[name], all);
+    refuseWrong(options, { ...all.operations[name], ...all.common }, 'options');
+    refuseWrong(Reflect.get(options, 'moveOptions') ?? {}, all.move, 'options');
     const { credentials, sourceCredentials, client, secretValue } = options;
     const logins = [credentials, sourceCredentials, client?.credentials, client?.proxy, client?.sourceProxy];
     try {
@@ -169,14 +165,14 @@ async function* hiding<Options>(
 
 function withRequest<Options extends { readonly request: (...args: never[]) => unknown }>(
   operation: Operation<Options>,
-  shapeOf: RequestShape,
+  form: keyof Schemas['requests'],
 ): Operation<Options> {
   return (options) =>
     operation({
       ...options,
       async request(...args: never[]) {
-        refuseWrong(options, shapes.withRequest, 'options');
-        return checkedRequest(await options.request(...args), shapeOf);
+        refuseWrong(options, schemas().operations.withRequest, 'options');
+        return checkedRequest(await options.request(...args), form);
       },
     });
 }
@@ -198,7 +194,7 @@ interface PlanSeeds {
 }
 
 /** Runs a saved plan from `parsePlan`, or finishes it after an interruption. */
-export const apply = checked(shapes.apply, (options: Omit<ApplyOptions, 'seeds'> & PlanSeeds) => {
+export const apply = checked('apply', (options: Omit<ApplyOptions, 'seeds'> & PlanSeeds) => {
   refuseOtherDatabase(options.plan, urlsIn(options.seeds));
   return withSeeds<ApplyOptions & SeededOptions>(runApply)({
     ...membersOf(options),
@@ -211,8 +207,8 @@ interface OneReplica {
   readonly spread?: false;
 }
 
-const replicateOne = checked(shapes.replicate, withSeeds<ReplicateOptions>(runReplicate));
-const spreadReplicas = checked(shapes.spreadReplicas, withSeeds<SpreadReplicasOptions>(runReplicate));
+const replicateOne = checked('replicate', withSeeds<ReplicateOptions>(runReplicate));
+const spreadReplicas = checked('spreadReplicas', withSeeds<SpreadReplicasOptions>(runReplicate));
 
 /** Gives a replica another master. With `spread`, distributes all replicas evenly across the masters. */
 export const replicate: PublicOperation<
@@ -244,12 +240,9 @@ interface Reshard {
   (options: WithSeeds<ReshardOptions>): Events;
 }
 
-const reshardByCount = checked(shapes.reshardByCount, withSeeds<ReshardByCountOptions>(reshardAsGiven));
-const reshardByRange = checked(shapes.reshardByRange, withSeeds<ReshardByRangeOptions>(reshardAsGiven));
-const reshardByRequest = checked(
-  shapes.withRequest,
-  withSeeds(withRequest(runReshard, requestShapes.reshard)),
-);
+const reshardByCount = checked('reshardByCount', withSeeds<ReshardByCountOptions>(reshardAsGiven));
+const reshardByRange = checked('reshardByRange', withSeeds<ReshardByRangeOptions>(reshardAsGiven));
+const reshardByRequest = checked('withRequest', withSeeds(withRequest(runReshard, 'reshard')));
 
 /**
  * Moves slots and their keys to another master while clients use them. Give `from`, `to` and `slots`; or
@@ -265,77 +258,74 @@ export const reshard: Reshard = (options: AnyReshard) => {
 };
 
 /** Compares the ACL users of all nodes. "finished" is `ok` if every node answers and no user differs. */
-export const aclDiff = checked(shapes.seeded, withSeeds(runAclDiff));
+export const aclDiff = checked('seeded', withSeeds(runAclDiff));
 /** Copies the ACL users of the node `from` to the other nodes. */
-export const aclSync = checked(shapes.aclSync, withSeeds(runAclSync));
+export const aclSync = checked('aclSync', withSeeds(runAclSync));
 /** Adds an empty node to a cluster, by default as a master without slots. */
-export const addNode = checked(shapes.addNode, withSeeds(addNodeWithDefaults));
+export const addNode = checked('addNode', withSeeds(addNodeWithDefaults));
 /** Changes a cluster to match a parsed topology file, and creates the cluster if there is none. */
-export const applyLayout = checked(shapes.withLayout, runApplyLayout);
+export const applyLayout = checked('withLayout', runApplyLayout);
 /** Backs up a cluster into the folder `dir`, with one RDB file for each shard. */
-export const backup = checked(shapes.backup, withSeeds(runBackup));
+export const backup = checked('backup', withSeeds(runBackup));
 /** Runs a command on every node, and yields each reply as a "replied" event. */
-export const call = checked(shapes.call, inDatabaseOfUrl(withSeeds(runCall)));
+export const call = checked('call', inDatabaseOfUrl(withSeeds(runCall)));
 /** Finds the problems of a cluster and yields them in "checked". "finished" is `ok` if none is an error. */
-export const check = checked(shapes.zoned, withSeeds(runCheck));
+export const check = checked('zoned', withSeeds(runCheck));
 /** Reports which clients use the connections and buffers of the nodes, in a "clients-listed" event. */
-export const clients = checked(shapes.seeded, withSeeds(runClients));
+export const clients = checked('seeded', withSeeds(runClients));
 /** Compares the settings of all nodes. "finished" is `ok` if every node answers and no setting differs. */
-export const configDiff = checked(shapes.configDiff, withSeeds(runConfigDiff));
+export const configDiff = checked('configDiff', withSeeds(runConfigDiff));
 /** Changes a setting on all nodes, and undoes the change if a node refuses it. */
-export const configSet = checked(shapes.configSet, withSeeds(runConfigSet));
+export const configSet = checked('configSet', withSeeds(runConfigSet));
 /** Creates a cluster from empty nodes. */
-export const create = checked(shapes.create, runCreate);
+export const create = checked('create', runCreate);
 /** Creates the cluster that a parsed topology file describes. Does nothing if it exists already. */
-export const createFrom = checked(shapes.withLayout, runCreateFrom);
+export const createFrom = checked('withLayout', runCreateFrom);
 /** Removes all dead nodes from a cluster. */
-export const delFailedNodes = checked(shapes.seeded, withSeeds(runDelFailedNodes));
+export const delFailedNodes = checked('seeded', withSeeds(runDelFailedNodes));
 /** Removes the node that `request` names from a cluster. */
-export const delNode = checked(shapes.withRequest, withSeeds(withRequest(runDelNode, requestShapes.ofNode)));
+export const delNode = checked('withRequest', withSeeds(withRequest(runDelNode, 'ofNode')));
 /** Deletes the keys that match a pattern, without asking. With `dryRun`, it deletes nothing. */
-export const deleteKeys = checked(shapes.deleteKeys, inDatabaseOfUrl(withSeeds(runDeleteKeys)));
+export const deleteKeys = checked('deleteKeys', inDatabaseOfUrl(withSeeds(runDeleteKeys)));
 /** Compares a parsed topology file with the cluster. "finished" is `ok` if nothing differs. */
-export const diff = checked(shapes.withLayout, runDiff);
+export const diff = checked('withLayout', runDiff);
 /** Moves all slots of the master that `request` names to the other masters. */
-export const drain = checked(shapes.withRequest, withSeeds(withRequest(runDrain, requestShapes.ofNode)));
+export const drain = checked('withRequest', withSeeds(withRequest(runDrain, 'ofNode')));
 /** Describes a cluster as a topology file does, in an "exported" event. */
-export const exportLayout = checked(shapes.seeded, withSeeds(runExportLayout));
+export const exportLayout = checked('seeded', withSeeds(runExportLayout));
 /** Promotes a replica to master, and waits until it has taken over. */
-export const failover = checked(shapes.failover, withSeeds(withRequest(runFailover, requestShapes.failover)));
+export const failover = checked('failover', withSeeds(withRequest(runFailover, 'failover')));
 /** Repairs slots, replaces lost masters by their best copies, and reconnects nodes. */
-export const fix = checked(shapes.seeded, withSeeds(runFix));
+export const fix = checked('seeded', withSeeds(runFix));
 /** Moves keys from a server outside the cluster into it. With `copy`, the source keeps them. */
-export const importKeys = checked(
-  shapes.importKeys,
-  toDatabaseOfUrl(withSeeds<ImportOptions>(runImportKeys)),
-);
+export const importKeys = checked('importKeys', toDatabaseOfUrl(withSeeds<ImportOptions>(runImportKeys)));
 /** Lists or counts the keys of a cluster, or finds the biggest and the hottest. */
-export const keys = checked(shapes.keys, inDatabaseOfUrl(withSeeds(runKeys)));
+export const keys = checked('keys', inDatabaseOfUrl(withSeeds(runKeys)));
 /** Yields a "key-located" event for each key, with its slot, master, replicas, type and size. */
-export const locate = checked(shapes.locate, withSeeds(runLocate));
+export const locate = checked('locate', withSeeds(runLocate));
 /** Distributes slots, keys, memory or load evenly across the masters. */
-export const rebalance = checked(shapes.rebalance, withSeeds(rebalanceWithDefaults));
+export const rebalance = checked('rebalance', withSeeds(rebalanceWithDefaults));
 /** Lets the source of a `sync` accept writes again after a cutover. */
-export const releaseSource = checked(shapes.releaseSource, runReleaseSource);
+export const releaseSource = checked('releaseSource', runReleaseSource);
 /** Replaces a node of a cluster with a new, empty node. */
-export const replaceNode = checked(shapes.replaceNode, withSeeds(runReplaceNode));
+export const replaceNode = checked('replaceNode', withSeeds(runReplaceNode));
 /** Restarts all nodes with your `restartNode` function, one at a time, while clients use the cluster. */
-export const restart = checked(shapes.seeded, withSeeds(runRestart));
+export const restart = checked('seeded', withSeeds(runRestart));
 /** Restores a backup or other RDB files into a cluster of any number of shards. */
-export const restore = checked(shapes.restore, toDatabaseOfUrl(withSeeds<RestoreOptions>(runRestore)));
+export const restore = checked('restore', toDatabaseOfUrl(withSeeds<RestoreOptions>(runRestore)));
 /** Adds or removes whole shards, and moves their slots. */
-export const scale = checked(shapes.scale, withSeeds<ScaleOptions>(runScale));
+export const scale = checked('scale', withSeeds<ScaleOptions>(runScale));
 /** Sets cluster-node-timeout on every node. */
-export const setTimeoutOfNodes = checked(shapes.setTimeoutOfNodes, withSeeds(runSetTimeoutOfNodes));
+export const setTimeoutOfNodes = checked('setTimeoutOfNodes', withSeeds(runSetTimeoutOfNodes));
 /** Reads the slow commands of all nodes, and yields them in a "slowlog-read" event. */
-export const slowlog = checked(shapes.slowlog, withSeeds(runSlowlog));
+export const slowlog = checked('slowlog', withSeeds(runSlowlog));
 /** Reads the nodes, roles and slots of a cluster or a group of Sentinels, without looking for problems. */
-export const surveyCluster = checked(shapes.zoned, withSeeds(runSurveyCluster));
+export const surveyCluster = checked('zoned', withSeeds(runSurveyCluster));
 /** Copies a live cluster or server to a cluster, and follows its changes. */
-export const sync = checked(shapes.sync, toDatabaseOfUrl(withSeeds<SyncOptions>(runSync)));
+export const sync = checked('sync', toDatabaseOfUrl(withSeeds<SyncOptions>(runSync)));
 /** Measures which commands take the time of the nodes, and yields a "commands-measured" event. */
-export const top = checked(shapes.seeded, withSeeds(runTop));
+export const top = checked('seeded', withSeeds(runTop));
 /** Compares the data of a cluster with a cluster, server or backup. "finished" is `ok` if nothing differs. */
-export const verify = checked(shapes.verify, toDatabaseOfUrl(withSeeds<VerifyOptions>(runVerify)));
+export const verify = checked('verify', toDatabaseOfUrl(withSeeds<VerifyOptions>(runVerify)));
 /** Waits until a cluster meets the conditions in `for`. Throws a TribError ("timeout") if time runs out. */
-export const wait = checked(shapes.wait, withSeeds(runWait));
+export const wait = checked('wait', withSeeds(runWait));

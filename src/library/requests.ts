@@ -9,7 +9,7 @@ import { sourcesOf } from '../operations/reshard/plan.ts';
 import type { SlotsRequest } from '../operations/reshard/run.ts';
 import { defaultMoveOptions, type MoveOptions } from '../plan/plan.ts';
 import { parseRanges } from '../plan/slot-ranges.ts';
-import { isRecord, moveShape, pairsOf, type RequestShape, refuseWrong, requestShapes } from './options.ts';
+import { isRecord, pairsOf, refuseWrong, type Schemas, schemas } from './options.ts';
 
 interface PartialRebalance extends Partial<Omit<RebalanceRequest, 'weights' | 'options'>> {
   /**
@@ -56,20 +56,18 @@ export interface ReshardByRangeOptions extends ReshardToOptions {
 /** Adds the default options of a move. Throws a TribError ("usage"). */
 export function checkedRequest<SlotsRequest>(
   given: SlotsRequest,
-  shapeOf: RequestShape,
+  form: keyof Schemas['requests'],
 ): SlotsRequest & { readonly options: MoveOptions } {
   if (!isRecord(given)) throw new TribError('usage', '"request" in the options must return an object.');
-  refuseWrong(given, shapeOf(given), 'request');
+  const { requests, move } = schemas();
+  refuseWrong(given, requests[form](given), 'request');
   const options: object = given['options'] ?? {};
-  refuseWrong(options, moveShape, 'options');
+  refuseWrong(options, move, 'options');
   return { ...membersOf(given), options: { ...defaultMoveOptions, ...membersOf(options) } };
 }
 
 export async function rebalanceRequest(given: GivenRebalance, topology: Topology): Promise<RebalanceRequest> {
-  const request = checkedRequest(
-    typeof given === 'function' ? await given(topology) : given,
-    requestShapes.rebalance,
-  );
+  const request = checkedRequest(typeof given === 'function' ? await given(topology) : given, 'rebalance');
   const by = request.by ?? 'slots';
   return {
     by,
@@ -93,6 +91,6 @@ export function addNodeRequest(given: GivenAddNode, topology: Topology): AddNode
   const request = typeof given === 'function' ? given(topology) : given;
   if (request instanceof Promise)
     throw new TribError('usage', 'The request of addNode must not be a promise.');
-  const { as, masterId } = checkedRequest(request, requestShapes.addNode);
+  const { as, masterId } = checkedRequest(request, 'addNode');
   return { as: as ?? 'master', masterId: masterId ?? undefined };
 }

@@ -226,11 +226,6 @@ export class Parts implements ServerNode {
     this.#options.end(0);
   }
 
-  /** Callers of startNode may use `parts`: version 0.1.0 had the parts of the server here. */
-  get server(): this {
-    return this;
-  }
-
   fatal(reason: string): void {
     this.log('warning', reason);
     // Disconnect clients first, so that none receives a reply that may not hold.

@@ -55,9 +55,9 @@ export interface NodeOptions {
 }
 
 export interface RunningNode {
-  /** The internals of the node. Keeps working, but is not meant for new programs. */
+  /** @internal The parts of the node, for `trib/testing` and for tests. */
   readonly parts: Parts;
-  /** The plain port; 0 if disabled. See `parts.tlsPort` for TLS. */
+  /** The plain port; 0 if disabled. */
   readonly port: number;
   /** Stops the node. Resolves when all connections, ports and files are closed. May be called repeatedly. */
   close(): Promise<void>;

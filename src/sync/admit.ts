@@ -178,8 +178,7 @@ async function isInForce(
 }
 
 async function librariesToGiveUp(ends: Ends, { found, libraries }: Checkpoint): Promise<string[]> {
-  // Earlier versions did not record their libraries.
-  if (found !== undefined && found.libraries === undefined) return [];
+  if (found?.libraries === 'all') return [];
   const differences = await compareLibraries(merged(await librariesOn(ends.source)), ends);
   return foreignLibraries(differences, new Set(libraries));
 }

@@ -14,6 +14,7 @@ import { type Address, formatAddress } from '../protocol/text/addresses.ts';
 import type { DataSet } from '../transfer/live/data-set.ts';
 import { Scope } from '../transfer/live/scope.ts';
 import type { Position } from '../transfer/live/shard.ts';
+import type { ZeroMeaning } from '../transfer/live/slash-zero.ts';
 import type { KeyName } from '../transfer/write/entries.ts';
 import { isMirror, mapsAlike, overlap, sourceDbOf, targetDbOf } from './databases.ts';
 import type { Ends, SourceAddress } from './ends.ts';
@@ -27,7 +28,15 @@ import { schemaOfUsage } from './usage.ts';
  */
 const versions = [1, 2] as const;
 
-export type Progress = Readonly<v.InferOutput<ReturnType<typeof schemaOfProgress>>>;
+type StoredProgress = Readonly<v.InferOutput<ReturnType<typeof schemaOfProgress>>>;
+
+export interface Progress extends Omit<StoredProgress, 'isNarrowed' | 'libraries'> {
+  /** The meaning of a URL that ends in /0, if a run has fixed it. */
+  readonly zeroMeans?: ZeroMeaning | undefined;
+  /** Digests of the function libraries that the sync may replace. "all": every library of the target. */
+  readonly libraries: readonly string[] | 'all';
+}
+
 export type FeedState = Readonly<Progress['feeds'][number]>;
 /** The replication position at which a master of the target had all keys copied so far. */
 export type TargetMark = Readonly<Progress['marks'][number]> & {
@@ -102,12 +111,8 @@ function schemaOfProgress() {
     edits: v.optional(v.object({ nodes: list(editCount), own: integer() })),
     /** Slots in which the target has lost writes that are not repeated yet. */
     lost: v.optional(slots),
-    /** Digests of the function libraries that the sync may replace. */
     libraries: v.optional(list(v.string())),
-    /**
-     * True if the run has read a URL that ends in /0 as database 0 alone. It is absent in all runs of a sync
-     * that an earlier version of trib has begun.
-     */
+    /** True if /0 means database 0 alone, false if that is open, and absent if it means all databases. */
     isNarrowed: v.optional(v.boolean()),
   });
 }
@@ -127,7 +132,27 @@ function schemaOfFile() {
   });
 }
 
-type Saved = v.InferOutput<ReturnType<typeof schemaOfFile>> & { readonly name: string };
+type Stored = v.InferOutput<ReturnType<typeof schemaOfFile>>;
+type Saved = ReturnType<typeof converted>;
+
+/** Gives the file of any release the present form. `stored` keeps the original, so that a change adds nothing to it. */
+function converted(name: string, stored: Stored) {
+  const { source, feeds, isNarrowed, libraries, addresses, startedMs } = stored;
+  const meaning = isNarrowed ? ('alone' as const) : undefined;
+  return {
+    ...{ ...stored, name, stored },
+    // Earlier versions named a single server by its address, so only its stream identifies it.
+    source: [...source, ...feeds.map(({ copied }) => copied.id)],
+    addresses: addresses ?? source,
+    // Earlier versions copied all databases for /0, and replaced any library.
+    zeroMeans: isNarrowed === undefined ? ('all' as const) : meaning,
+    libraries: libraries ?? ('all' as const),
+    ignoresTargetDb: stored.toDb === undefined,
+    // A run without a time counts as the oldest, but no later run can show that it has reversed it.
+    startedMs: startedMs ?? 0,
+    reversibleAfterMs: startedMs ?? Number.POSITIVE_INFINITY,
+  };
+}
 
 export interface StatePlace extends SourceAddress {
   /** Without it, nothing is kept. */
@@ -172,7 +197,7 @@ export class Checkpoint {
     this.#startedMs = source.pool.clock.nowMs();
     this.#addresses = addressesOf(place, source);
     const { all, unreadable } = readAll(dir);
-    all.sort((a, b) => (b.startedMs ?? 0) - (a.startedMs ?? 0));
+    all.sort((a, b) => b.startedMs - a.startedMs);
     const { selection } = scope;
     const ofServers = all.filter((saved) => saved.target.some((name) => target.layout.names.includes(name)));
     const sharesDatabase = (saved: Saved): boolean => overlap(targetDbOf(saved), targetDbOf(selection));
@@ -184,7 +209,7 @@ export class Checkpoint {
     this.unreadable = unreadable;
     const ignored = ofServers.find(
       (saved) =>
-        saved.toDb === undefined &&
+        saved.ignoresTargetDb &&
         relation(saved) === 'same' &&
         overlap(sourceDbOf(saved), sourceDbOf(selection)) &&
         scope.isSameAs({ ...selection, match: saved.match, exclude: saved.exclude }),
@@ -237,7 +262,7 @@ export class Checkpoint {
         (back) =>
           back.cutover === 'done' &&
           (!saved.toDb || isMirror(back, saved)) &&
-          (back.startedMs ?? 0) > (saved.startedMs ?? Number.POSITIVE_INFINITY) &&
+          back.startedMs > saved.reversibleAfterMs &&
           (!new Scope(back).hasPatterns || new Scope(back).isSameAs(saved)),
       );
     this.isTargetInUse = ofTarget.some((saved) => saved.cutover === 'done' && !isReversed(saved));
@@ -255,13 +280,14 @@ export class Checkpoint {
         isReleased: saved.released === true,
         covers: coverageOf(new Scope(saved), scope),
         release: () => markReleased(dir as string, saved),
-        forgetAddress: () => rewrite(dir as string, { ...saved, targetAddresses: undefined }),
+        forgetAddress: () => rewrite(dir as string, saved, { targetAddresses: undefined }),
       }));
   }
 
   /** Digests of the function libraries that earlier runs have copied. */
   get libraries(): string[] {
-    return [this.found, ...this.since.map(({ progress }) => progress)].flatMap((run) => run?.libraries ?? []);
+    const runs = [this.found, ...this.since.map(({ progress }) => progress)];
+    return runs.flatMap((run) => (run === undefined || run.libraries === 'all' ? [] : run.libraries));
   }
 
   /** Later writes can hide a loss of the source, so a run that has seen it leaves an empty file for that stream. */
@@ -276,7 +302,7 @@ export class Checkpoint {
   }
 
   /** Throws the system's error. */
-  save(progress: Progress): void {
+  save({ zeroMeans, ...progress }: Progress & Pick<StoredProgress, 'libraries'>): void {
     if (this.dir === undefined) return;
     const { source, target, scope } = this.#ends;
     const text = JSON.stringify({
@@ -293,6 +319,7 @@ export class Checkpoint {
       ...(target.pool.options.standalone && { targetAddresses: addressesOfStandalone(target) }),
       startedMs: this.#startedMs,
       ...progress,
+      isNarrowed: zeroMeans === 'all' ? undefined : zeroMeans === 'alone',
     });
     if (text === this.#text) return;
     if (this.#text === '') mkdirSync(this.dir, { recursive: true, mode: 0o700 });
@@ -351,10 +378,8 @@ function wentTo({ targetAddresses = [] }: Saved, { shards }: DataSet): boolean {
 }
 
 function relationTo(saved: Saved, names: readonly string[], addresses: readonly string[]): Cutover['source'] {
-  // Earlier versions named a single server by its address, so only its stream identifies it.
-  if ([...saved.source, ...saved.feeds.map(({ copied }) => copied.id)].some((name) => names.includes(name)))
-    return 'same';
-  return (saved.addresses ?? saved.source).some((name) => addresses.includes(name)) ? 'address' : 'other';
+  if (saved.source.some((name) => names.includes(name))) return 'same';
+  return saved.addresses.some((name) => addresses.includes(name)) ? 'address' : 'other';
 }
 
 function coverageOf(earlier: Scope, present: Scope): Cutover['covers'] {
@@ -362,11 +387,11 @@ function coverageOf(earlier: Scope, present: Scope): Cutover['covers'] {
 }
 
 function markReleased(dir: string, saved: Saved): void {
-  if (saved.released !== true) rewrite(dir, { ...saved, released: true });
+  if (saved.released !== true) rewrite(dir, saved, { released: true });
 }
 
-function rewrite(dir: string, { name, ...saved }: Saved): void {
-  replaceFile(join(dir, name), JSON.stringify(saved));
+function rewrite(dir: string, { name, stored }: Saved, changes: Partial<Stored>): void {
+  replaceFile(join(dir, name), JSON.stringify({ ...stored, ...changes }));
 }
 
 function readAll(dir: string | undefined): { readonly all: Saved[]; readonly unreadable: string[] } {
@@ -377,7 +402,7 @@ function readAll(dir: string | undefined): { readonly all: Saved[]; readonly unr
     if (!name.endsWith('.json')) continue;
     const saved = unlessSystemError(() => tryParseJson(readFileSync(join(dir, name), 'utf8'), schema));
     if (saved === undefined) unreadable.push(join(dir, name));
-    else all.push({ ...saved, name });
+    else all.push(converted(name, saved));
   }
   return { all, unreadable };
 }

@@ -67,16 +67,13 @@ export async function judgeZeroOfSync(
   return judgeZero({ copied, occupied, begunAs, isBackFromAll });
 }
 
-/**
- * Returns the meaning of /0 that an earlier run has fixed, if any. A sync of all databases fixes it only if
- * an earlier version of trib began that sync.
- */
+/** Returns the meaning of /0 that an earlier run has fixed, if any. */
 function meaningSoFar({ found, since }: Checkpoint, scope: Scope): ZeroMeaning | undefined {
   const ofZero = since.find(
     (run) => run.kind === 'other' && scope.inDatabaseZero().isSameAs(run.scope.selection),
   );
-  if (ofZero?.progress?.isNarrowed) return 'alone';
-  return found !== undefined && found.isNarrowed === undefined ? 'all' : undefined;
+  if (ofZero?.progress?.zeroMeans === 'alone') return 'alone';
+  return found?.zeroMeans === 'all' ? 'all' : undefined;
 }
 
 /** The databases other than 0 that have keys within the patterns of `scope`. Throws a TribError. */

@@ -372,7 +372,7 @@ export class Syncer {
     const slotsTo = (what: 'copy' | 'sweep') => this.#rescans.flatMap((rescan) => rescan[what].ranges());
     if (this.#copies === undefined) return;
     const { ledger, edited, lost } = this.#copies;
-    const isOfEarlierVersion = this.#saved !== undefined && this.#saved.isNarrowed === undefined;
+    const kept = this.#saved?.zeroMeans === 'all' ? 'all' : undefined;
     this.#trySaving(() => {
       this.#checkpoint.save({
         feeds: this.#feeds?.states ?? [],
@@ -389,7 +389,7 @@ export class Syncer {
         edits: edited.counts,
         lost: lost.ranges(),
         libraries: [...this.#libraries],
-        isNarrowed: this.leftOut !== undefined || (isOfEarlierVersion ? undefined : false),
+        zeroMeans: this.leftOut === undefined ? kept : 'alone',
       });
       ledger.save();
     });

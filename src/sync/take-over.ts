@@ -44,7 +44,7 @@ export async function takeOver(inspection: Inspection, context: StepContext): Pr
     removeLedger(dir, fresh.state);
     throw error;
   }
-  const adoptsLibraries = request.replaceTarget || (saved !== undefined && saved.libraries === undefined);
+  const adoptsLibraries = request.replaceTarget || saved?.libraries === 'all';
   const present = request.functions && adoptsLibraries ? digestsOf(await librariesOn(ends.target)) : [];
   const libraries = [...checkpoint.libraries, ...present];
   if (request.startOver)

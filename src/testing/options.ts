@@ -3,6 +3,7 @@
  * message: a runner shows no hint.
  */
 import { inspect } from 'node:util';
+import * as v from 'valibot';
 import { TribError } from '../core/errors.ts';
 import { suggestionFor } from '../core/suggest.ts';
 import { allRows, sentinelRows } from '../node/command-list.ts';
@@ -13,88 +14,75 @@ import { type ReleaseName, releaseNames } from '../node/config/releases.ts';
 /** The releases of Redis and Valkey that a node in the test process can stand for. */
 export type ServerVersion = ReleaseName;
 
-/** Throws a TribError ("usage") for a wrong value. */
-type Check = (value: unknown, name: string) => void;
+/** Throws a TribError ("usage"). Only the message of `oneOf` shows the value, because others may be passwords. */
+export function check(value: unknown, schema: v.GenericSchema, name: string): void {
+  const [issue] = v.safeParse(schema, value, { abortEarly: true }).issues ?? [];
+  if (issue === undefined) return;
+  if (issue.type === 'picklist') throw new TribError('usage', issue.message);
+  const [option = name, directive] = issue.path?.map(({ key }) => String(key)) ?? [];
+  const subject = directive === undefined ? option : `${option}['${directive}']`;
+  throw new TribError('usage', `${subject} must be ${issue.message}.`);
+}
 
 export function checkOptions<Options extends object>(
   options: Options,
-  checks: Readonly<Record<keyof Options, Check>>,
+  entries: Readonly<Record<keyof Options, v.GenericSchema>>,
 ): void {
-  anObject(options, 'The options');
-  for (const [name, value] of Object.entries(options)) {
-    oneOf(Object.keys(checks))(name, 'option');
-    if (value !== undefined) checks[name as keyof Options](value, name);
-  }
+  const names = v.record(oneOf(Object.keys(entries), 'option'), v.unknown());
+  check(options, v.pipe(anObject, names, v.partial(v.object<v.ObjectEntries>(entries))), 'The options');
 }
 
-/** The message leaves out the value, which may be a password. */
-function must(be: string, isRight: (value: unknown) => boolean): Check {
-  return (value, name) => {
-    if (!isRight(value)) throw new TribError('usage', `${name} must be ${be}.`);
-  };
-}
-
-const anObject = must(
-  'an object',
+const anObject = v.custom<Record<string, unknown>>(
   (value) => typeof value === 'object' && value !== null && !Array.isArray(value),
+  'an object',
 );
-export const aBoolean = must('true or false', (value) => typeof value === 'boolean');
-export const aString = must('a string', (value) => typeof value === 'string');
-export const anArray = must('an array', Array.isArray);
-export const aDuration = must(
+export const aBoolean = v.boolean('true or false');
+export const aString = v.string('a string');
+export const anArray = v.array(v.unknown(), 'an array');
+export const aDuration = v.message(
+  v.pipe(v.number(), v.finite(), v.minValue(0)),
   'a number of milliseconds, 0 or more',
-  (value) => Number.isFinite(value) && Number(value) >= 0,
 );
-export const aVersion = oneOf(releaseNames);
+export const aVersion = oneOf(releaseNames, 'version');
 
-export function atLeast(min: number): Check {
-  return must(`an integer of at least ${min}`, (value) => Number.isInteger(value) && Number(value) >= min);
+export function atLeast(min: number): v.GenericSchema {
+  return v.message(v.pipe(v.number(), v.integer(), v.minValue(min)), `an integer of at least ${min}`);
 }
 
-/** Longer lists of choices are left out of messages. */
-const maxListed = 20;
-
-export function oneOf(known: readonly string[]): Check {
-  return (value, name) => {
-    if (known.includes(value as string)) return;
-    const meant = suggestionFor(String(value), known);
+export function oneOf(known: readonly string[], what: string): v.GenericSchema<string> {
+  return v.picklist(known, ({ input }) => {
+    const meant = suggestionFor(String(input), known);
     const suggestion = meant === undefined ? '' : ` Did you mean '${meant}'?`;
-    const choices = known.length > maxListed ? '' : ` Known are: ${known.join(', ')}.`;
-    throw new TribError('usage', `Unknown ${name} ${inspect(value)}.${suggestion}${choices}`);
-  };
+    const choices = known.length > 20 ? '' : ` Known are: ${known.join(', ')}.`;
+    return `Unknown ${what} ${inspect(input)}.${suggestion}${choices}`;
+  });
 }
 
-const aDirectiveValue = must("a string, as in redis.conf: 'yes', '100mb'", (value) =>
-  ['string', 'number'].includes(typeof value),
-);
+const aDirectiveValue = v.union([v.string(), v.number()], "a string, as in redis.conf: 'yes', '100mb'");
 
 /** Directives for a real server, which checks their names when it starts. */
-export const anyConfig: Check = (config, name) => {
-  anObject(config, name);
-  for (const [directive, value] of Object.entries(config as object))
-    aDirectiveValue(value, `${name}['${directive}']`);
-};
+export const anyConfig = v.pipe(anObject, v.record(v.string(), aDirectiveValue));
 
-const bundledConfig: Check = (config, name) => {
-  anyConfig(config, name);
+const bundledConfig = v.lazy(() => {
   const names = directiveTable().flatMap(({ name, alias, newName }) => [name, alias, newName?.name]);
-  const aDirective = oneOf([...names.filter((one) => one !== undefined), ...otherDirectives]);
-  for (const directive of Object.keys(config as object)) aDirective(directive.toLowerCase(), 'directive');
-};
+  const aDirective = oneOf([...names.filter((one) => one !== undefined), ...otherDirectives], 'directive');
+  return v.pipe(anObject, v.record(v.pipe(v.string(), v.toLowerCase(), aDirective), aDirectiveValue));
+});
 
 /** For the options that clusters, servers and Sentinel groups share. */
 export const sharedChecks = { config: bundledConfig, password: aString, tls: aBoolean };
 
 /** Checks the arguments of `failNext`. */
 export function checkFailure(command: string, error: string, times: number): void {
-  aString(command, 'command');
-  aString(error, 'error');
-  if (times !== Number.POSITIVE_INFINITY) atLeast(1)(times, 'times');
+  check(command, aString, 'command');
+  check(error, aString, 'error');
+  if (times !== Number.POSITIVE_INFINITY) check(times, atLeast(1), 'times');
   // Commands of modules, such as JSON.GET, can fail although the node lacks them.
   if (command === '*' || command.includes('.')) return;
   const names = [...allRows, ...sentinelRows].flatMap(({ name, subcommands = [] }) => [
     name,
     ...subcommands.map((subcommand) => `${name} ${subcommand.name}`),
   ]);
-  oneOf(names.map((name) => name.toUpperCase()))(command.toUpperCase(), 'command');
+  const known = names.map((name) => name.toUpperCase());
+  check(command.toUpperCase(), oneOf(known, 'command'), 'command');
 }

@@ -70,7 +70,7 @@ export function checkClusterOptions(options: ClusterOptions): void {
     spares: atLeast(0),
     ...sharedChecks,
     ...(options.engine !== undefined && { config: anyConfig }),
-    clock: oneOf(['system', 'manual']),
+    clock: oneOf(['system', 'manual'], 'clock'),
     version: aVersion,
     processes: aBoolean,
     engine: aString,

@@ -47,6 +47,10 @@ it('names a wrong option or member of a request', async () => {
     ['call', { command: 'PING' }, 'an array'],
     ['check', { credentials: 'sesame' }, '"credentials"'],
     ['wait', { for: ['ok'], timeoutMs: '5s' }, 'a number'],
+    ['create', { nodes: [{ host: 'a' }] }, '"nodes" in the options must be an array of addresses'],
+    ['restart', { allowDowntime: 'false' }, '"allowDowntime" in the options must be true or false'],
+    ['importKeys', { source: newNode, match: 'a*' }, 'cannot choose its keys with "match"'],
+    ['check', { judge: () => 'error' }, 'Unknown options: "judge"'],
   ] as const)
     await expect(run(name, { seeds: cluster.addresses, ...options })).rejects.toMatchObject(refusal(text));
 });

@@ -60,7 +60,6 @@ const withoutPlan: Table = {
   exportLayout: () => trib.exportLayout,
   keys: () => trib.keys,
   locate: () => (common) => trib.locate({ ...common, keys: ['a'] }),
-  look: () => trib.look,
   releaseSource: (scene) => (common) => trib.releaseSource({ ...common, source: [sourceOf(scene)] }),
   surveyCluster: () => trib.surveyCluster,
   async verify(scene) {

@@ -22,7 +22,7 @@ const records: BatchRecord[] = [
 
 async function read(store: RecordFile<object> | RecordsInMemory<object>): Promise<BatchRecord[]> {
   const all: BatchRecord[] = [];
-  for await (const record of readRecords(store)) all.push(record);
+  for await (const record of readRecords(store, 'run-id')) all.push(record);
   return all;
 }
 

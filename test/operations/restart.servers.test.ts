@@ -66,10 +66,9 @@ describe('trib restart with faults', () => {
     const first = startTrib(['restart', seed, '-y', '--json', '--exec', command]);
     const { code, stdout } = await first.ended;
     expect([code, rival]).toEqual([130, 5]);
-    const { restarted, continueWith, goOn } = JSON.parse(stdout);
-    expect(continueWith).toEqual(goOn);
+    const { restarted, continueWith } = JSON.parse(stdout);
     expect(restarted).toMatchObject([{ id: live.idOf(1), keys: 1 }]);
-    expect((await trib([...goOn[0].split(' ').slice(1, -1), command])).code).toBe(0);
+    expect((await trib([...continueWith[0].split(' ').slice(1, -1), command])).code).toBe(0);
     expect(orders).toHaveLength(2);
     await expectRestored();
   });

@@ -185,7 +185,7 @@ const hazards: readonly Hazard[] = [
     hasLargeKey: true,
     when: 'late',
     cause: ({ target }) => target.call('CONFIG', 'SET', 'proto-max-bulk-len', '1mb'),
-    options: { client: { patienceMs: 100 } },
+    options: { client: { retryTimeoutMs: 100 } },
     result: 'stopped',
     code: 5,
     says: /large0" .* exceeds proto-max-bulk-len/,

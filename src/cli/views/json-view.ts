@@ -100,7 +100,7 @@ function fieldsOf(event: TribEvent): object {
     case 'compared':
       return { differences: event.differences, notes: event.notes };
     case 'interrupted':
-      return { left: event.left, continueWith: event.continueWith, goOn: event.goOn };
+      return { left: event.left, continueWith: event.continueWith };
     case 'backup-made':
       return { dir: event.dir, backup: event.manifest };
     case 'source-counted':

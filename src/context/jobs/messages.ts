@@ -43,7 +43,7 @@ export interface RunningJob {
     readonly paused: boolean;
     readonly keysPerSecond: number | null;
     readonly maxPauseMs: number | null;
-    /** null: the job runs a trib that has no such limit. */
+    /** null: the answer of the job has no such figure. */
     readonly maxLoadPercent: number | null;
   };
   /** The masters on which it leaves time to other clients at present. */

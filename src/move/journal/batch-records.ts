@@ -4,7 +4,7 @@ import * as v from 'valibot';
 import { inChunks } from '../../core/collections.ts';
 import type { Reading } from '../../protocol/text/history.ts';
 import type { RecordStore } from './record-file.ts';
-import { type JournalKey, readingSchema } from './records.ts';
+import { type Batch, type JournalKey, readingSchema } from './records.ts';
 
 /** A key with its DUMP payload, and when it expires by the clock of this machine; 0 for never. */
 export type KeyCopy = Required<JournalKey>;
@@ -16,12 +16,9 @@ export interface Contents {
   readonly keys?: readonly KeyCopy[] | undefined;
 }
 
-export interface Begun extends Contents {
+export interface Begun extends Contents, Pick<Batch, 'from' | 'to'> {
   readonly slot: number;
   readonly database: number;
-  /** The opening reading, as trib 0.4 wrote it. It took no closing one. */
-  readonly replicationId?: string | undefined;
-  readonly fromOffset?: number | undefined;
 }
 
 interface Read {
@@ -83,15 +80,16 @@ export function writeRecord(store: StoredBatches, record: BatchRecord): void {
 }
 
 /** Throws system errors. */
-export async function* readRecords(store: StoredBatches): AsyncGenerator<BatchRecord> {
+export async function* readRecords(store: StoredBatches, targetRunId: string): AsyncGenerator<BatchRecord> {
   const schema = storedSchema();
   for await (const { fields, attached } of store.records()) {
     const { success, output } = v.safeParse(schema, fields);
-    if (success) yield withCopies(output, attached);
+    if (success) yield converted(output, attached, targetRunId);
   }
 }
 
-function withCopies({ batches, sent, ...others }: Stored, attached: Buffer): BatchRecord {
+/** Gives a record of any release the present form. `runId` is that of the target. */
+function converted({ batches, sent, ...others }: Stored, attached: Buffer, runId: string): BatchRecord {
   let position = 0;
   const take = (bytes = 0): Buffer => {
     position += bytes;
@@ -107,7 +105,13 @@ function withCopies({ batches, sent, ...others }: Stored, attached: Buffer): Bat
         );
     return copies === undefined ? entry : { ...entry, keys: copies };
   };
-  return { ...others, batches: batches?.map(attach), sent: sent?.map(attach) };
+  const begun = batches?.map(({ replicationId, fromOffset, ...batch }): Begun => {
+    if (replicationId === undefined || fromOffset === undefined) return attach(batch);
+    // trib 0.4 wrote the opening reading with the batch, and took no closing one.
+    const from = { runId, replicationId, offset: fromOffset };
+    return { ...attach(batch), from, to: { ...from, offset: Number.POSITIVE_INFINITY } };
+  });
+  return { ...others, batches: begun, sent: sent?.map(attach) };
 }
 
 export function copyOf(name: Buffer, payload: Buffer, expireAtMs: number): KeyCopy {

@@ -2,7 +2,7 @@
 import { type Begun, type Contents, readRecords, type StoredBatches } from './batch-records.ts';
 import type { Batch, MoveAttempt } from './records.ts';
 
-interface Merged extends Begun, Pick<Batch, 'begunMs' | 'answeredMs' | 'from' | 'to'> {
+interface Merged extends Begun, Pick<Batch, 'begunMs' | 'answeredMs'> {
   readonly hasFailed?: boolean | undefined;
 }
 
@@ -41,9 +41,11 @@ async function* merged(attempt: MoveAttempt, store: StoredBatches): AsyncGenerat
     if (unanswered.delete(outcome.id))
       unclosed.set(outcome.id, { ...(batch as Merged), ...outcome, answeredMs });
   };
-  for await (const { atMs, batches = [], opened, sent = [], closed } of readRecords(store)) {
-    for (const batch of batches)
-      unanswered.set(batch.id, { ...batch, ...readingsOfOlder(batch, attempt), begunMs: atMs });
+  for await (const { atMs, batches = [], opened, sent = [], closed } of readRecords(
+    store,
+    attempt.target.runId,
+  )) {
+    for (const batch of batches) unanswered.set(batch.id, { ...batch, begunMs: atMs });
     for (const id of opened?.ids ?? []) update(id, { from: opened?.reading });
     for (const outcome of sent) answer(outcome, atMs ?? Number.POSITIVE_INFINITY);
     for (const id of closed?.ids ?? []) update(id, { to: closed?.reading });
@@ -59,13 +61,4 @@ function* takeClosed(batches: Map<number, Merged>): Generator<Merged> {
     batches.delete(id);
     yield batch;
   }
-}
-
-function readingsOfOlder(
-  { replicationId, fromOffset }: Begun,
-  { target }: MoveAttempt,
-): Pick<Batch, 'from' | 'to'> {
-  if (replicationId === undefined || fromOffset === undefined) return {};
-  const from = { runId: target.runId, replicationId, offset: fromOffset };
-  return { from, to: { ...from, offset: Number.POSITIVE_INFINITY } };
 }

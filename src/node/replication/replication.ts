@@ -100,11 +100,6 @@ export class Replication {
     this.#ticker = clock.every(TICK_MS, () => this.#tick());
   }
 
-  /** Callers of startNode may use `parts`: version 0.1.0 had the methods for replicas here. */
-  get service(): this {
-    return this;
-  }
-
   /** How often this node has got the data of a master, whole or in part. */
   synchronisations = 0;
 

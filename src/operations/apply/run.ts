@@ -17,7 +17,7 @@ export interface ApplyOptions extends OperationOptions, WaitForNodesOptions {
   readonly plan: Plan;
   /** Further addresses of the nodes, if those in the plan no longer lead to them. */
   readonly seeds?: readonly Address[] | undefined;
-  /** Also recover what the journal has of other moves in this cluster, as `trib resume` does. */
+  /** @internal Also recover what the journal has of other moves in this cluster, as `trib resume` does. */
   readonly recoversAll?: boolean | undefined;
 }
 

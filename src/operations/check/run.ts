@@ -35,7 +35,7 @@ export type SurveyClusterOptions = ZonedOptions;
 export interface CheckOptions extends ZonedOptions {
   /** Search for slots with several owners and for misplaced keys. */
   readonly searchOwners?: boolean;
-  /** Decides which findings fail the check. Default: their own severities. */
+  /** @internal Decides which findings fail the check. Default: their own severities. */
   readonly judge?: Judge | undefined;
 }
 

@@ -30,7 +30,7 @@ export interface FailoverOptions extends ZonedOptions {
   ) => FailoverRequest | PlacementRequest | Promise<FailoverRequest | PlacementRequest>;
   /** What to do if the seed is a Sentinel. By default the Sentinels choose a replica of their only master. */
   readonly ofGroup?: () => GroupFailover;
-  /** Wait for a seed that loads or is busy up to the join timeout. By default it gets 2 s, as in an outage. */
+  /** @internal Wait for a seed that loads or is busy up to the join timeout. By default it gets 2 s, as in an outage. */
   readonly waitsForSeed?: boolean;
 }
 

@@ -70,7 +70,7 @@ export interface FixOptions
    * serves its slot.
    */
   readonly moveOptions?: MoveOptions;
-  /** Decides which remaining findings fail the repair. Default: their own severities. */
+  /** @internal Decides which remaining findings fail the repair. Default: their own severities. */
   readonly judge?: Judge | undefined;
 }
 

@@ -16,19 +16,12 @@ export interface PacedJob extends RunningJob {
   readonly notes: readonly string[];
 }
 
-const noLoadLimit = 'This job runs an older trib, which ignores --max-load. Use --rate to slow it down.';
-
 /** The jobs after the change, oldest first. Throws a TribError if no seed answers, or the user may not ask. */
 export async function changePace({ seeds, change, ...options }: PaceOptions): Promise<readonly PacedJob[]> {
   return withPool(options, async (pool) => {
     const masters = answeringMasters(await survey(pool, seeds));
     const answers = await askJobs(pool, masters, change);
     if (answers.length === 0 && masters[0]) await requireAccessToJobs(pool, masters[0]);
-    const ignoresLoad = ({ limits }: RunningJob): boolean =>
-      change?.maxLoadPercent !== undefined && limits.maxLoadPercent === null;
-    return answers.map(({ job, notes }) => ({
-      ...job,
-      notes: ignoresLoad(job) ? [...notes, noLoadLimit] : notes,
-    }));
+    return answers.map(({ job, notes }) => ({ ...job, notes }));
   });
 }

@@ -54,7 +54,7 @@ export interface ApplyLayoutOptions extends Omit<CreateFromOptions, 'ifNotExists
   readonly prune?: boolean;
   /** How keys move. Default: `defaultMoveOptions`. */
   readonly moveOptions?: MoveOptions;
-  /** The plan is saved to be applied later, so a change that takes two plans is refused. */
+  /** @internal The plan is saved to be applied later, so a change that takes two plans is refused. */
   readonly appliesLater?: boolean;
 }
 

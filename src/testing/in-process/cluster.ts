@@ -8,7 +8,7 @@ import { VirtualClock } from '../../core/virtual-clock.ts';
 import { formCluster, type Member } from '../../node/cluster/bus/form.ts';
 import { Access } from '../access.ts';
 import { type ClusterSettings, TestCluster } from '../cluster.ts';
-import { aDuration, type ServerVersion } from '../options.ts';
+import { aDuration, check, type ServerVersion } from '../options.ts';
 import { startAll, startOnFreePorts } from './free-ports.ts';
 import { settle } from './network.ts';
 import { InProcessNode } from './node.ts';
@@ -76,7 +76,7 @@ export class InProcessCluster extends TestCluster {
   async advance(ms: number): Promise<void> {
     if (this.#clock === undefined)
       throw new TribError('usage', "Only a cluster with clock: 'manual' can advance its time.");
-    aDuration(ms, 'The time to advance');
+    check(ms, aDuration, 'The time to advance');
     const clock = this.#clock;
     // A key still exists in the millisecond in which it expires.
     const endMs = clock.nowMs() + ms + 1;

@@ -21,7 +21,7 @@ import {
   restartOptions,
   TestNode,
 } from '../node.ts';
-import { aDuration, checkFailure, oneOf, type ServerVersion } from '../options.ts';
+import { aDuration, check, checkFailure, oneOf, type ServerVersion } from '../options.ts';
 import { Connections } from './connections.ts';
 import { Interceptor } from './interceptor.ts';
 import type { Network } from './network.ts';
@@ -153,7 +153,7 @@ export class InProcessNode extends TestNode {
   }
 
   delay(delayMs: number): void {
-    if (delayMs !== Number.POSITIVE_INFINITY) aDuration(delayMs, 'The delay');
+    if (delayMs !== Number.POSITIVE_INFINITY) check(delayMs, aDuration, 'The delay');
     this.#connections.delayMs = delayMs;
   }
 
@@ -172,7 +172,7 @@ export class InProcessNode extends TestNode {
   }
 
   refuse(state: Refusal): void {
-    oneOf(refusals)(state, 'state');
+    check(state, oneOf(refusals, 'state'), 'state');
     this.#interceptor.state = state;
   }
 

@@ -37,8 +37,7 @@ it('has a comment on each exported function, class and constant', async () => {
     import('../../../src/testing/vitest.ts'),
   ]);
   const classes = ['TestCluster', 'TestNode', 'HeldSlot', 'SentinelGroup', 'Snapshot'];
-  // `look` is an alias, and has the comment of `surveyCluster`.
-  const names = [...entries.flatMap(Object.keys), ...classes].filter((name) => name !== 'look');
+  const names = [...entries.flatMap(Object.keys), ...classes];
   // The functions in operations/ have the same names, but the library exports those of library/operations.ts.
   const text = declarations((file) => !file.startsWith('operations'));
   const hasComment = (name: string): boolean =>
