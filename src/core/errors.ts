@@ -141,7 +141,7 @@ export class TribError extends Error {
   }
 }
 
-/** Returns the hint as one text, which may begin by saying that nothing was changed. */
+/** @internal Returns the hint as one text, which may begin by saying that nothing was changed. */
 export function wholeHint({ remedies, asCause }: TribError): Text {
   return sentences(asCause.unchanged ? nothingChanged : '', hintText(remedies));
 }

@@ -6,6 +6,8 @@ import { readFileSync } from 'node:fs';
 
 const [oldFile, newFile] = process.argv.slice(2);
 const byChance = ['waiting', 'progress', 'retrying', 'giving-way', 'paced', 'note', 'keys-moved'];
+// The changelog has an upgrade step for each of these fields.
+const removed = ['goOn'];
 
 function fieldsOf(file) {
   const fields = new Map();
@@ -16,7 +18,7 @@ function fieldsOf(file) {
     if (type !== 'object') return;
     if (value.kind) fields.set(`${path}.kind`, 'string');
     for (const [name, item] of Object.entries(value))
-      add(`${path}${value.kind ? `(${value.kind})` : ''}.${name}`, item);
+      if (!removed.includes(name)) add(`${path}${value.kind ? `(${value.kind})` : ''}.${name}`, item);
   };
   const text = readFileSync(file, 'utf8');
   if (!oldFile.endsWith('.events')) add('document', JSON.parse(text));

@@ -105,7 +105,7 @@ function compareArguments(id, old, now) {
     if (arg.required) found.push(`command ${id}: new required argument ${name}`);
 }
 
-/** Compares names and kinds (type or value). Signatures are left to the type checker (see README.md). */
+/** Compares names and kinds (type or value). Signatures are left to the type checker. */
 function compareExports(before, after) {
   const now = exportsOf(after);
   for (const [name, kind] of exportsOf(before)) {
