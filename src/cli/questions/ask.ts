@@ -7,6 +7,7 @@ import { nothingChanged, type Text } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
 import type { Session } from '../session.ts';
 import { printable } from '../views/style.ts';
+import { withoutSpinner } from '../views/terminal/open-question.ts';
 import { nextInputLine } from './input-lines.ts';
 import { inquire } from './inquire.ts';
 
@@ -42,10 +43,12 @@ export class Asker {
 
   /** Reads a line as the answer. Throws a TribError ("usage") that names the flag if there is none. */
   async line(question: string, flag: string): Promise<string> {
-    if (this.#session.mode === 'human') this.#session.write(question);
-    // The JSON on standard output has no place for it, and whoever types must see it.
-    else if (process.stdin.isTTY) this.#session.writeError(question);
-    const line = await nextInputLine();
+    const line = await withoutSpinner(() => {
+      if (this.#session.mode === 'human') this.#session.write(question);
+      // The JSON on standard output has no place for it, and whoever types must see it.
+      else if (process.stdin.isTTY) this.#session.writeError(question);
+      return nextInputLine();
+    });
     const isEchoed = this.#session.canAsk && line !== undefined;
     if (this.#session.mode === 'human' && !isEchoed) this.#session.write('\n');
     if (line === undefined && this.#session.canAsk) throw new TribError('interrupted', nothingChanged);

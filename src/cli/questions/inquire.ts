@@ -3,6 +3,7 @@ import type { Answers, DistinctQuestion } from 'inquirer';
 import { nothingChanged } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
 import { paintFor, plainPaint } from '../views/style.ts';
+import { withoutSpinner } from '../views/terminal/open-question.ts';
 
 type Question = DistinctQuestion<Answers<'answer'>>;
 
@@ -35,7 +36,7 @@ async function ask<Answer>(question: Question, output: NodeJS.WriteStream): Prom
   stdin.on('keypress', onKey);
   try {
     const prompt = inquirer.createPromptModule({ output, signal: ended.signal });
-    return (await prompt<Answers<'answer'>>([question])).answer;
+    return (await withoutSpinner(() => prompt<Answers<'answer'>>([question]))).answer;
   } catch (error) {
     throw ended.signal.aborted ? new TribError('interrupted', nothingChanged) : error;
   } finally {

@@ -15,7 +15,7 @@ import type { ReshardPlan } from '../../plan/plan.ts';
 import { formerHoldersOf } from '../../plan/relocate.ts';
 import type { SlotRange } from '../../protocol/slots/slot-set.ts';
 import { formerHolder, masterNamed, nodeNamed } from '../../survey/named-node.ts';
-import { askForMove, askForTarget } from './line-questions.ts';
+import { askForMove, askForTarget, masterLines } from './line-questions.ts';
 import type { ReshardRequest } from './plan.ts';
 import { chooseMove, chooseTarget, type GivenMove } from './questions.ts';
 import { type MasterIdOf, type SlotsRequest, withIds } from './run.ts';
@@ -26,6 +26,7 @@ type Typed = GivenMove & { readonly ranges: SlotRange[] | undefined };
 export class AskedRequest {
   readonly #typed: Typed;
   readonly #options: SlotsRequest['options'];
+  readonly #session: Session;
   readonly #asker: Asker;
   readonly #isRedisCliLine: boolean;
   #answers: Promise<SlotsRequest> | undefined;
@@ -33,6 +34,7 @@ export class AskedRequest {
   constructor(typed: Typed, options: SlotsRequest['options'], session: Session) {
     this.#typed = typed;
     this.#options = options;
+    this.#session = session;
     this.#asker = new Asker(session);
     this.#isRedisCliLine = session.dialect !== undefined;
   }
@@ -74,6 +76,10 @@ export class AskedRequest {
 
   async #ask(topology: Topology, idOf: MasterIdOf, unfinished?: ReshardPlan): Promise<SlotsRequest> {
     const [asker, options, { ranges, ...given }] = [this.#asker, this.#options, this.#typed];
+    const lacksNode = given.targetId === undefined || (ranges ?? given.sourceIds) === undefined;
+    // Prompts offer the masters themselves, and a pipe has them in the lines of the check.
+    if (lacksNode && this.#session.isTerminal && !asker.hasPrompts)
+      this.#session.print(...masterLines(topology));
     if (ranges !== undefined) {
       const targetId =
         given.targetId ?? (await (asker.hasPrompts ? chooseTarget(topology) : askForTarget(asker, idOf)));

@@ -4,11 +4,29 @@
  */
 
 import type { Asker } from '../../cli/questions/ask.ts';
+import { mastersOf, nameOfNode, type Topology } from '../../cluster/model/topology.ts';
+import { counted } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
 import { quotedInput } from '../../core/secrets.ts';
 import { SLOT_COUNT } from '../../protocol/slots/key-slot.ts';
 import { type GivenMove, type Move, problemWithSlots, slotsQuestion } from './questions.ts';
 import type { MasterIdOf } from './run.ts';
+
+/** With the questions, a list of this length fits on 24 lines. */
+const maxMasters = 15;
+
+/** Lists the IDs to answer with. The masters with the fewest slots come first, since they are the likely targets. */
+export function masterLines(topology: Topology): string[] {
+  const masters = mastersOf(topology).toSorted((a, b) => a.slotCount - b.slotCount);
+  const more = masters.length - maxMasters;
+  return [
+    'Masters (answer with an ID or with HOST:PORT):',
+    ...masters
+      .slice(0, maxMasters)
+      .map((node) => `  ${node.id} ${nameOfNode(node)} ${counted(node.slotCount, 'slot')}`),
+    ...(more > 0 ? [`  and ${more} more, which trib nodes lists`] : []),
+  ];
+}
 
 /** Throws a TribError ("usage") for a missing or wrong answer. */
 export async function askForMove(given: GivenMove, asker: Asker, idOf: MasterIdOf): Promise<Move> {

@@ -24,6 +24,8 @@ export interface Terminal {
   screen(): Promise<string>;
   /** The screen with the escape sequences of its colours. */
   painted(): Promise<string>;
+  /** False while a spinner runs, even between two of its frames. */
+  showsCursor(): Promise<boolean>;
   /** The screen as soon as it shows `sight`. */
   see(sight: string | RegExp): Promise<string>;
   /** The screen when the command has ended, without the prompt behind it. */
@@ -117,6 +119,7 @@ export async function openTerminal({ columns, rows = 50, env = {} }: TerminalOpt
     press,
     screen,
     painted: () => tmux('capture-pane', '-p', '-e'),
+    showsCursor: async () => (await tmux('display-message', '-p', '#{cursor_flag}')).trim() === '1',
     see,
     ended,
     async run(line) {

@@ -17,11 +17,27 @@ import { costNotes } from '../safety-notes.ts';
 import { printable } from '../style.ts';
 import { groupCheckLines } from './group.ts';
 import { checkLines, remainingLines } from './health.ts';
+import { maySpin } from './open-question.ts';
 import { planLines, showsBeforeAndAfter, stepText } from './plans.ts';
 import type { Checked } from './problems.ts';
 import { Progress, waitingLine } from './progress.ts';
 import { endingOf, reportLines } from './reports.ts';
 import { capital, duration, notice } from './text.ts';
+
+/** No event reports the end of a wait, but these show that the operation has gone on. */
+const followsWaits: ReadonlySet<TribEvent['type']> = new Set([
+  'surveyed',
+  'checked',
+  'group-surveyed',
+  'group-checked',
+  'planned',
+  'preflight',
+  'step-finished',
+  'node-restarted',
+  'file-saved',
+  'replied',
+  'verified',
+]);
 
 export class TerminalView implements View {
   readonly #session: Session;
@@ -39,6 +55,9 @@ export class TerminalView implements View {
   /** Undefined while the spinner shows something else. */
   #progressLine: string | undefined;
   #ticker: Timer | undefined;
+  /** The last line of a step or of its progress, which returns after a wait. */
+  #workLine: string | undefined;
+  #isWaiting = false;
 
   constructor(session: Session, output: Output, showsPlan: boolean) {
     this.#showsPlan = showsPlan;
@@ -49,6 +68,7 @@ export class TerminalView implements View {
   }
 
   show(event: TribEvent): void {
+    if (this.#isWaiting && followsWaits.has(event.type)) this.#endWait();
     const line = this.#progress.saw(event);
     if (line !== undefined) this.#showProgress(line);
     switch (event.type) {
@@ -69,10 +89,10 @@ export class TerminalView implements View {
         this.#planned(event);
         break;
       case 'step-started':
-        if (event.step.kind !== 'move-slots') this.#spin(capital(stepText(event.step)));
+        if (event.step.kind !== 'move-slots') this.#showWork(capital(stepText(event.step)));
         break;
       case 'waiting':
-        this.#spin(waitingLine(event));
+        this.#showWait(waitingLine(event));
         break;
       case 'retrying':
         this.#retrying(waitingLine(event));
@@ -90,8 +110,23 @@ export class TerminalView implements View {
     }
   }
 
-  #showProgress(line: string): void {
+  #showWork(line: string): void {
+    [this.#workLine, this.#isWaiting] = [line, false];
     this.#spin(line);
+  }
+
+  #showWait(line: string): void {
+    this.#isWaiting = true;
+    this.#spin(line);
+  }
+
+  #endWait(): void {
+    if (this.#workLine === undefined) this.pause();
+    else this.#showWork(this.#workLine);
+  }
+
+  #showProgress(line: string): void {
+    this.#showWork(line);
     this.#progressLine = line;
     this.#ticker ??= systemClock.every(1000, () => {
       // The line of a wait that has an event says more.
@@ -103,12 +138,13 @@ export class TerminalView implements View {
   pause(): void {
     this.#ticker?.cancel();
     this.#ticker = undefined;
+    [this.#workLine, this.#isWaiting] = [undefined, false];
     this.#spinner.stop();
   }
 
   /** --quiet has no progress line, and must not be silent while a node is down. */
   #retrying(text: string): void {
-    this.#spin(text);
+    this.#showWait(text);
     if (!this.#session.isQuiet || this.#retried.has(text)) return;
     this.#retried.add(text);
     this.#print(notice('warning', text, this.#session));
@@ -174,7 +210,7 @@ export class TerminalView implements View {
 
   #spin(text: string): void {
     this.#progressLine = undefined;
-    if (this.#session.isQuiet) return;
+    if (this.#session.isQuiet || !maySpin(() => this.pause())) return;
     // Cut the text to one line, or the display would jump.
     const room = this.#session.width - 3;
     // Progress lines already fit, and their colour codes must not be cut.
