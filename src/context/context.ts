@@ -155,12 +155,13 @@ export function answerOrFailover(master: Peer, { shards = [] }: Pick<Plan, 'shar
 /** An `onWait` for a wait without a limit. After a second it shows the state, and says it once in a pipe too. */
 export function reportingWait(
   context: Pick<Context, 'emit'>,
-  state: string,
+  given: string | (() => string),
   wait?: { show(reason: string): string },
 ): (answer: unknown, attempt: Attempt) => void {
   let isReported = false;
   return (_, { elapsedMs }) => {
     if (elapsedMs <= reportAfterMs) return;
+    const state = typeof given === 'string' ? given : given();
     if (wait === undefined) stillWaiting(context, state);
     else wait.show(state);
     if (!isReported) context.emit(note(`Waiting: ${state}.`));

@@ -89,7 +89,7 @@ export class LargeSlotFinder {
       measured += page.length;
       const percent = Math.min(100, Math.floor((100 * measured) / keys));
       if (percent > shownPercent)
-        stillWaiting(this.#context, `measuring the keys of slot ${slot}, ${percent}%`);
+        stillWaiting(this.#context, `measuring the keys of slot ${slot} on ${source.name}, ${percent}%`);
       shownPercent = percent;
     }
     // The first count includes keys that had expired, which SCAN deletes instead of listing them.

@@ -75,8 +75,9 @@ export async function forget(step: Forget, context: MoveContext): Promise<Outcom
       leftBehindIn(step, knowing, elapsedMs, context) ??
       outdatedNodeIn(step, knowing) ??
       (own && whyNotYet(own, answers));
-    const reason = obstacle ?? `${formatAddress(example.node.address)} still knows it`;
-    stillWaiting(context, reason, knowing.length);
+    const knower = formatAddress(example.node.address);
+    const reason = obstacle ?? `${knower} still knows it`;
+    stillWaiting(context, obstacle ?? `${knower} still knows ${step.name}`, knowing.length);
     if (obstacle !== undefined) return reason;
     // Once a master has forgotten the node, it cannot be elected, so there is no way back.
     if (!sent && own !== undefined && (await untilDispensable(own, step, context)) === 'done') {

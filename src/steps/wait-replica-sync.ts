@@ -27,6 +27,11 @@ export async function waitReplicaSync(
     workerOfPlan(replica, context, master),
   ]);
   const giveUp = (reason: string) => notCaughtUp(replica, reason, wait.progressOf(replica));
+  // The reasons call the replica "it", because the error begins with its name.
+  const show = (reason: string): string => {
+    wait.show(`${nameOfRef(replica)} is behind: ${reason}`);
+    return reason;
+  };
   return wait.until(giveUp, async () => {
     const views = await tryAskNodes(context.pool, [replica]);
     if (typeof views === 'string') {
@@ -40,14 +45,14 @@ export async function waitReplicaSync(
     // A master that restarts counts anew, under another replication ID.
     if (goal === undefined || (ofReplica?.masterLinkUp === true && ofReplica.replication.id !== goal.id)) {
       if ((await presenceOf(master, context)) === 'gone')
-        return wait.show(`its master ${nameOfRef(master)} does not answer`);
+        return show(`its master ${nameOfRef(master)} does not answer`);
       const ofMaster = await tryAskNodes(context.pool, [master]);
       if (typeof ofMaster === 'string') return wait.show(ofMaster);
       goal = ofMaster[0]?.replication;
     }
     const reason = whyBehind(ofReplica, master.id, goal?.offset);
     if (reason === undefined) return undefined;
-    return wait.show(reason);
+    return show(reason);
   });
 }
 

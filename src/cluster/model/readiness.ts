@@ -4,6 +4,7 @@ import { groupBy } from '../../core/collections.ts';
 import { counted } from '../../core/counted.ts';
 import { withoutFullStop } from '../../core/sentence.ts';
 import { shortList } from '../../core/short-list.ts';
+import { formatAddress } from '../../protocol/text/addresses.ts';
 import type { NodeLine } from '../../protocol/text/nodes.ts';
 import { usesFormerAddress } from '../addresses/listed-addresses.ts';
 import { lacksPasswordOf } from '../checks/drift.ts';
@@ -12,6 +13,7 @@ import { findDisagreements, isPropagating } from '../slots/disagreement.ts';
 import { isFailing, isSettled } from './merge.ts';
 import { describeState } from './node-state.ts';
 import {
+  allAgreeAboutSlots,
   type ClusterNode,
   distinctViews,
   mastersOf,
@@ -114,8 +116,16 @@ export function stillPassing(topology: Topology): string[] {
   return [
     ...(isWhole ? [...strangers(topology), ...differingRoles(topology)].map(textOf) : []),
     ...(isWhole && isServed ? refusals(viewsOf(topology).filter((view) => !imports(view))) : []),
-    ...(isPropagating(topology) ? ['the nodes disagree about the owners of slots'] : []),
+    ...(isPropagating(topology) ? [slotDisagreement(viewsOf(topology))] : []),
   ];
+}
+
+/** For views that do not all agree about slots: a clause that names two of their nodes. */
+export function slotDisagreement(views: readonly NodeView[]): string {
+  const first = views.slice(0, 1);
+  const other = views.find((view) => !allAgreeAboutSlots([...first, view]));
+  const names = first.concat(other ?? []).map(({ address }) => formatAddress(address));
+  return `${names.join(' and ')} disagree about the owners of slots`;
 }
 
 /** A replica connects to its master at once, and tries again every second. */

@@ -3,7 +3,7 @@
 import { ifFailed } from '../../client/command.ts';
 import type { ClientPool } from '../../client/pool.ts';
 import { mergeViews } from '../../cluster/model/merge.ts';
-import { mastersOf, nodeById, type Topology, viewsOf } from '../../cluster/model/topology.ts';
+import { mastersOf, nameOfNode, nodeById, type Topology, viewsOf } from '../../cluster/model/topology.ts';
 import { seedsOf } from '../../cluster/remedies/remedy.ts';
 import { openSlotsOf } from '../../cluster/slots/replica-slots.ts';
 import type { Context } from '../../context/context.ts';
@@ -224,7 +224,13 @@ async function surveyFor(plan: Plan, context: Resuming): Promise<Topology> {
   return poll(() => surveyAfterElections(resurvey, plan.steps, plan, context), {
     ...joinLimits(context),
     until: (topology) => returning(topology) === undefined,
-    onWait: () => stillWaiting(context, 'a master has returned, but the others still report it as failing'),
+    onWait: (topology) => {
+      const master = returning(topology);
+      return (
+        master &&
+        stillWaiting(context, `${nameOfNode(master)} has returned, but is still reported as failing`)
+      );
+    },
   });
 }
 

@@ -1,8 +1,8 @@
 /** Waits between the rounds of a repair until new masters and links are in place. */
 
 import { isUp, loadingMasters } from '../../cluster/model/node-state.ts';
-import { refusals } from '../../cluster/model/readiness.ts';
-import type { Topology } from '../../cluster/model/topology.ts';
+import { refusals, slotDisagreement } from '../../cluster/model/readiness.ts';
+import { type Topology, viewsOf } from '../../cluster/model/topology.ts';
 import { planRecovery } from '../../cluster/outages/recovery.ts';
 import { isPropagating } from '../../cluster/slots/disagreement.ts';
 import { slotsInDoubt } from '../../cluster/slots/slot-facts.ts';
@@ -44,7 +44,7 @@ function whyNotYet(topology: Topology): string | undefined {
   // The next round repairs these; until then nodes may refuse clients.
   if (outages.length + ghosts.length > 0 || reconnect !== undefined) return undefined;
   if (nodes.some(({ importing }) => importing.length > 0)) return undefined;
-  if (isPropagating(topology)) return 'the nodes disagree about the owners of slots';
+  if (isPropagating(topology)) return slotDisagreement(viewsOf(topology));
   if (slotsInDoubt(topology).size > 0) return undefined;
   return refusals(nodes.flatMap(({ view }) => view ?? []))[0];
 }

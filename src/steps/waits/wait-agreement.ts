@@ -8,6 +8,7 @@
 
 import { ifFailed, ifThrown, reasonToWait } from '../../client/command.ts';
 import { describeLink, missingAmong } from '../../cluster/addresses/links.ts';
+import { slotDisagreement } from '../../cluster/model/readiness.ts';
 import { allAgreeAboutSlots, lineIn, type NodeView, slotSignature } from '../../cluster/model/topology.ts';
 import {
   type Outcome,
@@ -42,11 +43,8 @@ export async function waitAgreement(step: WaitAgreement, context: StepContext): 
   const wait = new DataWait(context, joinLimit(context), () =>
     unanswered.map((node) => workerOfPlan(node, context)),
   );
-  const report = reportingWait(
-    context,
-    'not all nodes answer, and the cluster has not replaced them yet',
-    wait,
-  );
+  let silence = '';
+  const report = reportingWait(context, () => `not all nodes answer: ${silence}`, wait);
   const refuseOutage = watchOutage(context);
   const giveUp = (reason: string) =>
     new TribError('timeout', `The nodes do not agree: ${reason}.`, {
@@ -58,13 +56,14 @@ export async function waitAgreement(step: WaitAgreement, context: StepContext): 
     unanswered = typeof views === 'string' ? nodes : [];
     if (typeof views === 'string') {
       await refuseOutage(nodes);
+      silence = views;
       report(views, attempt);
       return views;
     }
     const outdated = outdatedPairs(views, { ...step, nodes });
     const [example] = outdated;
     if (example === undefined) {
-      if (!allAgreeAboutSlots(views)) return 'the nodes disagree about the owners of slots';
+      if (!allAgreeAboutSlots(views)) return slotDisagreement(views);
       // MEET to a known node closes its old link; the other node opens a new one right after.
       const broken = nudged && missingAmong(views, nodes).find(({ why }) => why === 'disconnected');
       return broken ? describeLink(broken) : undefined;
