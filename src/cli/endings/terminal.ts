@@ -1,11 +1,10 @@
 /** Lays out an ending or an error for a terminal. Pure. */
 
 import { stripVTControlCharacters } from 'node:util';
-import { commandsIn, indentOf, linesOfText, type Text, textOfLines } from '../../core/advice.ts';
+import { commandsIn, linesOfText, type Text } from '../../core/advice.ts';
 import { sumOf } from '../../core/collections.ts';
-import { plainText } from '../../core/render.ts';
 import type { Session } from '../session.ts';
-import { paragraph } from '../views/terminal/text.ts';
+import { eachLine, paragraph, paragraphs } from '../views/terminal/text.ts';
 import type { Ending } from './ending.ts';
 import { sectionsOf } from './ending.ts';
 
@@ -18,30 +17,8 @@ const labelWidth = 'Data: '.length;
 
 /** A message and its hint, or what has happened. `sign`: painted, for the first line. */
 export function messageLines(texts: readonly Text[], sign: string, screen: Screen): string[] {
-  return texts
-    .flatMap(eachLine)
-    .map(withoutMark)
-    .map((line) => screen.names?.inProblem(line) ?? line)
-    .flatMap((line, at) => {
-      const [indent, whole] = [indentOf(linesOfText(line)[0] ?? []), plainText(line)];
-      // Lists and tables keep their spaces.
-      if (indent > 0 && whole.length <= screen.width) return whole;
-      return paragraph(line, screen, at === 0 && sign !== '' ? { sign } : { indent: Math.max(2, indent) });
-    });
-}
-
-/** Leaves out empty lines. */
-function eachLine(text: Text): Text[] {
-  const lines = linesOfText(text).map((line) => textOfLines([line]));
-  return lines.filter((line) => typeof line !== 'string' || line.trim() !== '');
-}
-
-/** These marks are for scripts; on a terminal the colour replaces them. */
-function withoutMark(line: Text): Text {
-  const [[first = '', ...rest] = []] = linesOfText(line);
-  return typeof first === 'string'
-    ? textOfLines([[first.replace(/^(?:\*\*\* |\[ERR\] )/, ''), ...rest]])
-    : line;
+  const lines = texts.flatMap(eachLine).map((line) => screen.names?.inProblem(line) ?? line);
+  return paragraphs(lines, screen, { sign });
 }
 
 /**

@@ -1,11 +1,19 @@
 /** Formats text for a terminal: wrapped paragraphs with unbroken command lines, ranges and durations. */
 
 import prettyMs from 'pretty-ms';
-import { isVerbatim, type Line, linesOfText, type Text } from '../../../core/advice.ts';
+import {
+  indentOf,
+  isVerbatim,
+  type Line,
+  linesOfText,
+  type Text,
+  textOfLines,
+} from '../../../core/advice.ts';
 import { counted } from '../../../core/counted.ts';
 import { commandLine, plainText } from '../../../core/render.ts';
 import { formatRange, type SlotRange } from '../../../protocol/slots/slot-set.ts';
 import type { Session } from '../../session.ts';
+import { withShortLists } from '../long-lists.ts';
 import { labelled, type Mark, paintedSign, withNames } from '../marks.ts';
 import type { Colour } from '../style.ts';
 
@@ -72,12 +80,42 @@ export function paragraph(
   );
 }
 
+/** Wraps each line as a paragraph of its own. The first gets the sign, and the others are indented below it. */
+export function paragraphs(
+  lines: readonly Text[],
+  session: Pick<Session, 'width' | 'paint' | 'names'>,
+  { sign = '', indent = 0 }: Paragraph,
+): string[] {
+  return lines.map(withoutMark).flatMap((line, at) => {
+    const [own, whole] = [indentOf(linesOfText(line)[0] ?? []), ' '.repeat(indent) + plainText(line)];
+    // Lists and tables keep their spaces.
+    if (own > 0 && whole.length <= session.width) return whole;
+    const isSigned = at === 0 && sign !== '';
+    return paragraph(line, session, isSigned ? { sign, indent } : { indent: indent + Math.max(2, own) });
+  });
+}
+
+/** Leaves out empty lines. */
+export function eachLine(text: Text): Text[] {
+  const lines = linesOfText(text).map((line) => textOfLines([line]));
+  return lines.filter((line) => typeof line !== 'string' || line.trim() !== '');
+}
+
+/** These marks are for scripts; on a terminal the colour replaces them. */
+function withoutMark(line: Text): Text {
+  const [[first = '', ...rest] = []] = linesOfText(line);
+  return typeof first === 'string'
+    ? textOfLines([[first.replace(/^(?:\*\*\* |\[ERR\] )/, ''), ...rest]])
+    : line;
+}
+
 export type Style = Pick<Session, 'isTerminal' | 'width' | 'paint' | 'signs' | 'names'>;
 
-/** A paragraph that begins with the sign of its kind. */
+/** A message that begins with the sign of its kind. A terminal gets its lists in short. */
 export function notice(kind: Mark, text: Text, session: Style, indent = 0): string[] {
   if (!session.isTerminal) return plainText(labelled(kind, text)).split('\n');
-  return paragraph(withNames(kind, text, session), session, { sign: paintedSign(kind, session), indent });
+  const lines = eachLine(withNames(kind, withShortLists(text, session.width - indent), session));
+  return paragraphs(lines, session, { sign: paintedSign(kind, session), indent });
 }
 
 /** "0-99, 200, 300-400 and 12 more ranges": shows at most `most` ranges. */
