@@ -234,6 +234,8 @@ export interface Verification {
   /** Keys that were compared. SCAN may return a key twice. */
   readonly keys: number;
   readonly differenceCount: number;
+  /** The number of differences of each kind that occurs; absent if there are none. */
+  readonly differenceKinds?: { readonly [Kind in DataDifference['kind']]?: number };
   readonly differences: readonly DataDifference[];
   /** Keys that kept changing on both sides, and were never seen equal. */
   readonly changingCount: number;

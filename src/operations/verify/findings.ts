@@ -1,5 +1,6 @@
 /** Collects the results of a comparison. Pure. */
 
+import { sumOf } from '../../core/collections.ts';
 import { compareTexts } from '../../core/compare-texts.ts';
 import type { DataDifference, Verification } from '../../plan/reports.ts';
 import {
@@ -10,12 +11,16 @@ import {
 } from '../../transfer/copy-difference.ts';
 
 const maxNames = 10_000;
+/** A full list still takes this many names of each kind, so that a frequent kind cannot hide a rare one. */
+export const examplesOfKind = 5;
+
+type Kind = DataDifference['kind'];
 
 export class Findings {
-  readonly #differences = new Map<string, DataDifference>();
+  readonly #differences = new Map<Kind, { readonly names: Set<string>; count: number }>();
   readonly #changing = new Set<string>();
   readonly #uncompared = new Set<string>();
-  readonly #unnamed = { differences: 0, changing: 0, uncompared: 0 };
+  readonly #unnamed = { changing: 0, uncompared: 0 };
   readonly #ttlToleranceMs: number;
   keys = 0;
   /** True if either side has keys, whether or not they are compared. */
@@ -34,7 +39,7 @@ export class Findings {
 
   /** True if further differences are only counted. */
   get isFull(): boolean {
-    return this.#differences.size >= maxNames;
+    return sumOf(this.#differences.values(), ({ names }) => names.size) >= maxNames;
   }
 
   /** Undefined if the two are equal at `nowMs` (Unix ms). */
@@ -45,8 +50,22 @@ export class Findings {
   addDifference(name: string, kind: CopyDifference, hasExpiry?: boolean): void {
     if (kind === 'extra') this.extraKeys.add(hasExpiry);
     if (kind === 'undecided') this.#addUncompared(name);
-    else if (this.isFull) this.#unnamed.differences++;
-    else this.#differences.set(`${kind} ${name}`, { name, kind });
+    else this.#addDecided(name, kind);
+  }
+
+  #addDecided(name: string, kind: Kind): void {
+    const ofKind = this.#differences.getOrInsertComputed(kind, () => ({ names: new Set(), count: 0 }));
+    if (ofKind.names.has(name)) return;
+    ofKind.count++;
+    if (this.isFull && ofKind.names.size < examplesOfKind) this.#makeRoom();
+    if (!this.isFull) ofKind.names.add(name);
+  }
+
+  /** Drops one name of the most frequent kind. */
+  #makeRoom(): void {
+    const { names } = this.#differences.values().reduce((a, b) => (b.names.size > a.names.size ? b : a));
+    const [first = ''] = names;
+    names.delete(first);
   }
 
   addChanging(name: string): void {
@@ -61,10 +80,14 @@ export class Findings {
 
   get result(): Verification {
     const uncomparedCount = this.#uncompared.size + this.#unnamed.uncompared;
+    const kinds = [...this.#differences];
+    const differences = kinds.flatMap(([kind, { names }]) => Array.from(names, (name) => ({ name, kind })));
+    const differenceKinds = Object.fromEntries(kinds.map(([kind, { count }]) => [kind, count]));
     return {
       keys: this.keys - uncomparedCount,
-      differenceCount: this.#differences.size + this.#unnamed.differences,
-      differences: [...this.#differences.values()].sort((a, b) => compareTexts(a.name, b.name)),
+      differenceCount: sumOf(kinds, ([, { count }]) => count),
+      ...(kinds.length > 0 && { differenceKinds }),
+      differences: differences.sort((a, b) => compareTexts(a.name, b.name)),
       changingCount: this.#changing.size + this.#unnamed.changing,
       changing: [...this.#changing].sort(),
       ...(uncomparedCount > 0 && { uncomparedCount, uncompared: [...this.#uncompared].sort() }),

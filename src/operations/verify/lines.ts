@@ -8,11 +8,12 @@ import { counted } from '../../core/counted.ts';
 import { shortList } from '../../core/short-list.ts';
 import type { ComparedWith, DataDifference } from '../../plan/reports.ts';
 import { keyLines } from '../../transfer/keys-differ.ts';
+import { examplesOfKind } from './findings.ts';
 
-const maxShown = 100;
 const ttlHint =
   'A reshard or an import shifts expiries by the difference between two clocks. To accept that, raise --ttl-tolerance.';
 
+/** In the order in which they are shown: a missing key matters most. */
 const texts: Record<DataDifference['kind'], string> = {
   missing: 'missing on the target',
   extra: 'only on the target',
@@ -51,14 +52,33 @@ function resultLines(event: EventOf<'verified'>, session: Session): Text[] {
   if (differenceCount === 0 && event.unmatched !== undefined) return lines;
   if (differenceCount === 0 && undecidedCount > 0) return [...lines, 'The other keys are equal.'];
   if (differenceCount === 0) return [...lines, marked('done', `No difference in ${compared}.`, session)];
-  const more = differenceCount - maxShown;
   return [
     ...lines,
     marked('error', `${counted(differenceCount, 'difference')} in ${compared}:`, session),
-    ...differences.slice(0, maxShown).map(({ name, kind }) => `    - ${name}: ${texts[kind]}`),
-    ...(more > 0 ? [`    and ${more} more; --json lists ${differences.length}`] : []),
+    ...differenceLines(event),
     ...(differences.some(({ kind }) => kind === 'ttl') ? [ttlHint] : []),
     ...(event.evictedOnSource === undefined ? [] : [evictionHint(event.evictedOnSource)]),
+  ];
+}
+
+/** The count of each kind, and then examples of each. A short list of one kind needs no counts. */
+function differenceLines({
+  differenceCount,
+  differenceKinds = {},
+  differences,
+}: EventOf<'verified'>): string[] {
+  const kinds = (Object.keys(texts) as DataDifference['kind'][]).filter((kind) => kind in differenceKinds);
+  const examples = kinds
+    .flatMap((kind) => differences.filter((one) => one.kind === kind).slice(0, examplesOfKind))
+    .map(({ name, kind }) => `    - ${name}: ${texts[kind]}`);
+  const more = differenceCount - examples.length;
+  if (kinds.length === 1 && more === 0) return examples;
+  const width = String(differenceCount).length;
+  return [
+    ...kinds.map((kind) => `    ${String(differenceKinds[kind]).padStart(width)}  ${texts[kind]}`),
+    more > 0 ? '  For example:' : '  These are:',
+    ...examples,
+    ...(more > 0 ? [`    and ${more} more; --json lists ${differences.length}`] : []),
   ];
 }
 
