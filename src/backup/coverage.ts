@@ -1,10 +1,11 @@
 /** Checks that the files of a folder are those of one backup, and cover every slot exactly once. Pure. */
 
-import { joinText, orWithFlag } from '../core/advice.ts';
+import { joinText, orWithFlag, type Text } from '../core/advice.ts';
 import { TribError } from '../core/errors.ts';
 import { SLOT_COUNT } from '../protocol/slots/key-slot.ts';
 import { formatRanges, type SlotRange, SlotSet } from '../protocol/slots/slot-set.ts';
 import type { Description, SavedShard } from './description.ts';
+import { withRestAsList } from './many-files.ts';
 
 const maxRangesShown = 10;
 
@@ -40,13 +41,17 @@ export function checkCoverage(
   if (gaps.length === 0 || partial) return gaps;
   const remedy = absent.length > 0 ? `Put what is missing into ${dir}.` : 'Use a complete backup.';
   // A file that backup.json lists and that is gone counts as damage.
-  throw new TribError(absent[0]?.expected === undefined ? 'unsafe' : 'failed', joinText(gaps), {
-    unchanged: true,
-    hint: orWithFlag(`${remedy} To use the keys that are there, add --partial.`, '--partial'),
-  });
+  throw new TribError(
+    absent[0]?.expected === undefined ? 'unsafe' : 'failed',
+    joinText(withRestAsList(gaps)),
+    {
+      unchanged: true,
+      hint: orWithFlag(`${remedy} To use the keys that are there, add --partial.`, '--partial'),
+    },
+  );
 }
 
-export function mixedFiles(message: string): TribError {
+export function mixedFiles(message: Text): TribError {
   return new TribError('unsafe', message, {
     unchanged: true,
     hint: 'Move the files that you do not mean out of the folder, or name each file that you mean instead of the folder, one per run.',

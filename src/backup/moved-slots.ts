@@ -4,13 +4,14 @@
  */
 
 import { basename } from 'node:path';
-import { orWithFlag } from '../core/advice.ts';
+import { joinText, orWithFlag, type Text } from '../core/advice.ts';
 import { counted } from '../core/counted.ts';
 import { TribError } from '../core/errors.ts';
 import { NODES_FILE } from '../plan/backup-manifest.ts';
 import { SlotSet } from '../protocol/slots/slot-set.ts';
 import { slotsInBrief } from './coverage.ts';
 import type { ListedFile } from './list-files.ts';
+import { withRestAsList } from './many-files.ts';
 import type { KeysBySlot } from './validate.ts';
 
 export interface CountedFile extends ListedFile, KeysBySlot {}
@@ -23,12 +24,12 @@ const maxLeftovers = 3;
  * the slots of their file would then be live data, and not the leftovers of an abandoned move.
  * Throws a TribError ("unsafe") unless `partial`; then it returns the signs as warnings.
  */
-export function checkStrayKeys(files: readonly CountedFile[], partial: boolean): string[] {
+export function checkStrayKeys(files: readonly CountedFile[], partial: boolean): Text[] {
   // The slots in backup.json were verified during the backup.
   const signs = files.flatMap((file) => (file.expected === undefined ? (signIn(file, files) ?? []) : []));
   if (signs.length === 0) return [];
   const doubt = `${NODES_FILE} may be of another time than the files, so trib cannot tell whether these keys are data or leftovers.`;
-  const message = [...signs, doubt].join(' ');
+  const message = joinText([...withRestAsList(signs), doubt]);
   if (partial) return [message];
   throw new TribError('unsafe', message, {
     unchanged: true,

@@ -4,13 +4,12 @@
  */
 import { basename } from 'node:path';
 import { roughly } from '../core/duration.ts';
-import type { TribError } from '../core/errors.ts';
 import { masterIdOfFile } from '../plan/backup-manifest.ts';
 import type { RdbKey } from '../protocol/rdb/scanner.ts';
 import { keySlot, SLOT_COUNT } from '../protocol/slots/key-slot.ts';
 import { SlotSet } from '../protocol/slots/slot-set.ts';
 import { idOfKey, nameOfKey } from '../transfer/live/scope.ts';
-import { mixedFiles } from './coverage.ts';
+import { Clashes } from './clashes.ts';
 import { KeyChecksums } from './key-checksums.ts';
 import type { ListedFile } from './list-files.ts';
 import { type Origin, readKeysOf } from './validate.ts';
@@ -20,6 +19,8 @@ const maxGapMs = 3_600_000;
 const slowestBytesPerMs = 1000;
 /** Enough to find a real repetition among chance matches of checksums. */
 const maxSuspects = 100;
+/** The suspects may all be in one pair of large files, so the first keys of each file are looked for too. */
+const samplesOfFile = 100;
 
 interface Seen extends ListedFile, Origin {
   readonly bytes: number;
@@ -28,8 +29,11 @@ interface Seen extends ListedFile, Origin {
 export class OneSet {
   /** Undefined if the slots of the files already rule out a key in two of them. */
   readonly #keys: KeyChecksums | undefined;
-  /** For files of cluster nodes whose slots are unknown: the first with a key of each slot. */
-  readonly #holders = new Array<ListedFile | undefined>(SLOT_COUNT).fill(undefined);
+  /** For files of cluster nodes whose slots are unknown: those with a key of each slot. */
+  readonly #holders = new Map<number, Set<string>>();
+  /** The IDs of the first keys of each file. */
+  readonly #samples = new Map<ListedFile, string[]>();
+  readonly #clashes = new Clashes();
   readonly #ofUnknownSlots: ReadonlySet<ListedFile>;
   readonly #seen: Seen[] = [];
 
@@ -43,30 +47,37 @@ export class OneSet {
     this.#ofUnknownSlots = new Set(files.filter((each) => each.slots === undefined && isOfCluster(each)));
   }
 
-  /** Throws a TribError ("unsafe"). */
   addKey(file: ListedFile, key: RdbKey): void {
     if (this.#keys === undefined) return;
     this.#keys.add(key);
+    const samples = this.#samples.getOrInsertComputed(file, () => []);
+    if (samples.length < samplesOfFile) samples.push(idOfKey(key));
     if (!this.#ofUnknownSlots.has(file)) return;
     const slot = keySlot(key.key);
-    this.#holders[slot] ??= file;
-    if (this.#holders[slot] !== file)
-      throw notOneSet(this.#holders[slot], file, `both have keys of slot ${slot}`);
+    const holders = this.#holders.getOrInsertComputed(slot, () => new Set());
+    if (!holders.has(file.file)) this.#addHolder(holders, file, `both have keys of slot ${slot}`);
   }
 
-  /** Throws a TribError ("unsafe"). */
+  /** Records a clash with each file that holds the same slot or key, unless one is known. */
+  #addHolder(holders: Set<string>, { file }: ListedFile, evidence: string): void {
+    for (const other of holders)
+      if (other !== file && !this.#clashes.has(other, file)) this.#clashes.add(other, file, evidence);
+    holders.add(file);
+  }
+
   addFile(file: Seen): void {
     // The checksums in backup.json prove that files belong together.
-    if (file.expected === undefined) {
-      const twin = this.#seen.find((other) => isOfSameServer(other, file));
-      if (twin !== undefined) throw notOneSet(twin, file, 'are snapshots of the same server or its replicas');
-    }
+    const twins =
+      file.expected === undefined ? this.#seen.filter((other) => isOfSameServer(other, file)) : [];
+    for (const twin of twins)
+      this.#clashes.add(twin.file, file.file, 'are snapshots of the same server or its replicas');
     this.#seen.push(file);
   }
 
-  /** Call this after the last file. Throws a TribError ("unsafe"). */
+  /** Call this after the last file. Throws a TribError ("unsafe") that names all pairs. */
   async end(): Promise<void> {
-    await this.#refuseRepeatedKey();
+    await this.#findRepeatedKeys();
+    this.#clashes.refuse(this.#seen);
     const dated = this.#seen
       .filter((file) => file.expected === undefined && isOfCluster(file))
       .flatMap((file) => (file.savedAtMs === undefined ? [] : [{ ...file, savedAtMs: file.savedAtMs }]))
@@ -75,20 +86,21 @@ export class OneSet {
       const earlier = dated[index - 1] ?? later;
       const gapMs = later.savedAtMs - earlier.savedAtMs;
       if (gapMs > maxGapMs + earlier.bytes / slowestBytesPerMs)
-        throw notOneSet(earlier, later, `were saved ${roughly(gapMs)} apart`);
+        this.#clashes.add(earlier.file, later.file, `were saved ${roughly(gapMs)} apart`);
     }
+    this.#clashes.refuse(this.#seen);
   }
 
-  async #refuseRepeatedKey(): Promise<void> {
+  async #findRepeatedKeys(): Promise<void> {
     const suspects = this.#keys?.repeated(maxSuspects);
     if (suspects === undefined || suspects.size === 0) return;
-    const firstWith = new Map<string, ListedFile>();
+    const sampled = new Set([...this.#samples.values()].flat());
+    const holders = new Map<string, Set<string>>();
     for (const file of this.#seen) {
       for await (const { keys } of readKeysOf(file)) {
-        for (const key of keys.filter((each) => suspects.has(each))) {
-          const first = firstWith.get(idOfKey(key)) ?? file;
-          if (first !== file) throw notOneSet(first, file, `both have the key "${nameOfKey(key)}"`);
-          firstWith.set(idOfKey(key), file);
+        for (const key of keys.filter((each) => suspects.has(each) || sampled.has(idOfKey(each)))) {
+          const others = holders.getOrInsert(idOfKey(key), new Set());
+          this.#addHolder(others, file, `both have the key "${nameOfKey(key)}"`);
         }
       }
     }
@@ -103,10 +115,4 @@ function isOfSameServer(a: Seen, b: Seen): boolean {
   if (isOfCluster(a) && isOfCluster(b))
     return masterIdOfFile(basename(a.file)) === masterIdOfFile(basename(b.file));
   return a.replicationId !== undefined && a.replicationId === b.replicationId;
-}
-
-function notOneSet(a: ListedFile, b: ListedFile, evidence: string): TribError {
-  return mixedFiles(
-    `${basename(a.file)} and ${basename(b.file)} ${evidence}, so trib cannot tell which data you mean.`,
-  );
 }

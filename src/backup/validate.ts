@@ -30,6 +30,7 @@ export interface Origin {
   /** Unix ms. */
   readonly savedAtMs: number | undefined;
   readonly replicationId: string | undefined;
+  readonly replicationOffset: number | undefined;
 }
 
 export interface KeysBySlot {
@@ -84,6 +85,7 @@ export async function validateFile(
       `Left out: ${counted(contents.strayKeys, 'key')} in ${basename(file)} of slots that its master did not own. Clients did not see them, unless slots moved during the backup. To use them, copy the file alone into another folder.`,
     );
   const seconds = Number(scanner.aux.get('ctime'));
+  const offset = Number(scanner.aux.get('repl-offset'));
   return {
     found: {
       file,
@@ -98,6 +100,7 @@ export async function validateFile(
     origin: {
       savedAtMs: seconds > 0 ? seconds * 1000 : undefined,
       replicationId: scanner.aux.get('repl-id'),
+      replicationOffset: offset >= 0 ? offset : undefined,
     },
     bySlot,
     warnings,

@@ -27,7 +27,7 @@ interface ScanOptions extends Partial<Pick<WalkOptions, 'anyVersion' | 'checksum
 }
 
 export class RdbScanner {
-  /** The auxiliary fields "ctime" and "repl-id", once they are read. */
+  /** The auxiliary fields "ctime", "repl-id" and "repl-offset", once they are read. */
   readonly aux = new Map<string, string>();
   /** The auxiliary data of modules that was read, unless it is empty. */
   readonly moduleData: AuxData[] = [];
@@ -43,7 +43,7 @@ export class RdbScanner {
     this.#walk = new RdbWalk(
       {
         aux: (name, value) => {
-          if (name === 'ctime' || name === 'repl-id') this.aux.set(name, value);
+          if (name === 'ctime' || name === 'repl-id' || name === 'repl-offset') this.aux.set(name, value);
         },
         functionLibrary: (code) => this.#items.push({ kind: 'function', code }),
         moduleAux: (body) => {
