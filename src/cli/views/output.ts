@@ -19,6 +19,8 @@ export interface View {
 export interface Output<P extends Plan = Plan> {
   readonly pipe?: PipeOutput;
   readonly terminal?: TerminalOutput<P>;
+  /** For events of which people see only the first few: one warning about the others. */
+  readonly summaries?: { readonly [Type in TribEvent['type']]?: (events: readonly EventOf<Type>[]) => Text };
   /** What the findings of a check are to the operation: its result, the faults to repair, or not worth showing. */
   readonly findings?: 'result' | 'repaired' | 'hidden';
   /** Everything that a pipe gets is the result, so --quiet leaves it as it is. */

@@ -6,6 +6,7 @@ import { readerOf } from '../access/advised-access.ts';
 import type { Session } from '../session.ts';
 import { withShortLists } from './long-lists.ts';
 import type { Output, View } from './output.ts';
+import { Repeats } from './repeats.ts';
 
 /** The log of --verbose is brought up to date before these are shown. */
 const followsCommands: ReadonlySet<TribEvent['type']> = new Set(['step-finished', 'note', 'finished']);
@@ -18,16 +19,21 @@ export async function viewFor(session: Session, output: Output, needsPlan = fals
   const view = await viewOfMode(session, output, needsPlan);
   const judge = session.dialect?.judge;
   const isQuiet = session.isQuiet && session.mode === 'human';
+  const judged = (event: TribEvent): TribEvent =>
+    event.type === 'checked' && judge ? { ...event, findings: judge(event.findings, event.topology) } : event;
   let hidden: TribEvent | undefined;
+  const isForScripts = session.mode !== 'human' || (session.dialect !== undefined && !session.isTerminal);
+  const repeats = new Repeats(isForScripts ? undefined : output.summaries);
+  const sumUp = (): void => {
+    for (const summary of repeats.takeSummaries()) view.show(summary);
+  };
   return {
     reports: view.reports,
     show(given) {
       if (followsCommands.has(given.type)) session.commandLog?.flush();
-      const judged =
-        given.type === 'checked' && judge
-          ? { ...given, findings: judge(given.findings, given.topology) }
-          : given;
-      const event = eventFor(readerOf(session.sides), judged);
+      if (repeats.holds(given)) return;
+      if (given.type === 'note' || given.type === 'finished') sumUp();
+      const event = eventFor(readerOf(session.sides), judged(given));
       if (isQuiet && event.type === 'note' && event.severity === 'note') {
         hidden = event;
         return;
@@ -39,6 +45,7 @@ export async function viewFor(session: Session, output: Output, needsPlan = fals
       view.show(hasLists ? { ...event, message: withShortLists(event.message, width) } : event);
     },
     pause() {
+      sumUp();
       view.pause();
       session.commandLog?.flush();
     },

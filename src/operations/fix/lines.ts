@@ -9,6 +9,7 @@ import { movedText } from '../../cli/views/plan-lines.ts';
 import { notice } from '../../cli/views/terminal/text.ts';
 import { nameOfNode } from '../../cluster/model/topology.ts';
 import { joinText } from '../../core/advice.ts';
+import { sumOf } from '../../core/collections.ts';
 import { counted } from '../../core/counted.ts';
 import type { Step } from '../../plan/plan.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
@@ -18,6 +19,7 @@ import { slotReportLines } from '../check/lines.ts';
 
 export const output: Output = {
   findings: 'repaired',
+  summaries: { 'keys-differ': furtherConflicts },
   pipe: {
     stepStarted,
     on: { fixing: fixingLines, 'keys-differ': differLines, 'slots-examined': slotReportLines },
@@ -63,6 +65,12 @@ function fixingLines({ open, uncovered, claimed }: EventOf<'fixing'>): string[] 
     ...(uncovered.length > 0 ? ['>>> Fixing slots coverage...'] : []),
     ...[...SlotSet.fromRanges(claimed)].map((slot) => `>>> Fixing multiple owners for slot ${slot}...`),
   ];
+}
+
+function furtherConflicts(events: readonly EventOf<'keys-differ'>[]): string {
+  const keys = sumOf(events, (event) => event.keys.length);
+  const slots = new Set(events.map(({ slot }) => slot)).size;
+  return `${counted(keys, 'more key')} in ${counted(slots, 'slot')} ${keys === 1 ? 'has' : 'have'} different values on two nodes. Nothing was overwritten. To list all keys, add --json.`;
 }
 
 function differLines({ slot, database, keys, nodes }: EventOf<'keys-differ'>): string[] {
