@@ -3,7 +3,7 @@
 import { tlsSettings } from '../client/tls.ts';
 import { type TribEvent, warning } from '../context/events.ts';
 import type { OperationOptions, SeededOptions } from '../context/options.ts';
-import { type ShownEvent, shownEvent } from '../context/shown-events.ts';
+import type { ShownEvent } from '../context/shown-events.ts';
 import { hideSecrets } from '../core/secrets.ts';
 import type { Selection } from '../core/selection.ts';
 import { membersOf } from '../engine/with-context.ts';
@@ -55,6 +55,22 @@ import { verify as runVerify } from '../operations/verify/run.ts';
 import { wait as runWait } from '../operations/wait/run.ts';
 import { type Address, chosenDatabase, type Endpoint, parseEndpoints } from '../protocol/text/addresses.ts';
 import { targetDatabase } from '../transfer/live/slash-zero.ts';
+import { awaitable, type Operation } from './awaitable.ts';
+import {
+  type Findings,
+  ofBackup,
+  ofCall,
+  ofChange,
+  ofCheck,
+  ofExport,
+  ofKeys,
+  ofLocate,
+  ofSurvey,
+  ofSync,
+  ofWait,
+  type Planned,
+  reportIn,
+} from './findings.ts';
 import { checkNames, type KnownOption } from './names.ts';
 import { withOptionHints } from './option-hints.ts';
 import { isRecord, refuseWrong, type Schemas, schemas } from './options.ts';
@@ -68,6 +84,7 @@ import {
   rebalanceRequest,
   reshardRequest,
 } from './requests.ts';
+import { type Result, ResultCollector } from './result.ts';
 
 type Seeds = string | readonly (Address | string)[];
 type WithSeeds<Options> = Omit<Options, 'seeds'> & {
@@ -77,14 +94,12 @@ type WithSeeds<Options> = Omit<Options, 'seeds'> & {
    */
   readonly seeds: Seeds;
 };
-type Operation<Options> = (options: Options) => AsyncGenerator<TribEvent, void>;
-type Events = AsyncGenerator<ShownEvent, void>;
-type PublicOperation<Options> = (options: Options) => Events;
+type Source<Options> = (options: Options) => AsyncGenerator<TribEvent, void>;
+type Change = Operation<Result<Planned>>;
+type PublicOperation<Options, Found = Planned> = (options: Options) => Operation<Result<Found>>;
 
 /** The options take precedence over the password and scheme of a URL. */
-function withSeeds<Options extends SeededOptions>(
-  operation: Operation<Options>,
-): Operation<WithSeeds<Options>> {
+function withSeeds<Options extends SeededOptions>(operation: Source<Options>): Source<WithSeeds<Options>> {
   return async function* (options) {
     const given = [options.seeds]
       .flat()
@@ -102,8 +117,8 @@ function withSeeds<Options extends SeededOptions>(
 }
 
 function inDatabaseOfUrl<Options extends { readonly seeds: unknown; readonly database?: number | undefined }>(
-  operation: Operation<Options>,
-): Operation<Options> {
+  operation: Source<Options>,
+): Source<Options> {
   return async function* (options) {
     const database = chosenDatabase(urlsIn(options.seeds), options.database);
     yield* operation({ ...membersOf(options), database });
@@ -112,8 +127,8 @@ function inDatabaseOfUrl<Options extends { readonly seeds: unknown; readonly dat
 
 /** Copies into the database that a URL of the target names, as the commands do. */
 function toDatabaseOfUrl<Options extends Selection & { readonly seeds: unknown }>(
-  operation: Operation<Options>,
-): Operation<Options> {
+  operation: Source<Options>,
+): Source<Options> {
   return async function* (options) {
     const urls = urlsIn(options.seeds);
     const toDb = targetDatabase(chosenDatabase(urls, options.toDb), options) ?? options.toDb;
@@ -129,12 +144,12 @@ function urlsIn(seeds: unknown): string[] {
 type Hook = 'appliesLater' | 'judge' | 'pendingRestarts' | 'printLines' | 'recoversAll' | 'waitsForSeed';
 
 /** Refuses wrong options, and keeps their passwords out of messages. It does not compile for an option without a schema. */
-function checked<Options extends OperationOptions>(
+function checked<Options extends OperationOptions, Found = Planned>(
   name: keyof Schemas['operations'],
-  operation: Operation<Options> &
-    NoInfer<Record<Exclude<keyof Options, KnownOption | Hook>, 'has no schema'>>,
-): PublicOperation<Options> {
-  return async function* (options) {
+  operation: Source<Options> & NoInfer<Record<Exclude<keyof Options, KnownOption | Hook>, 'has no schema'>>,
+  findings = ofChange as Findings<Found>,
+): PublicOperation<Options, Found> {
+  async function* run(options: Options, show: (event: TribEvent) => ShownEvent) {
     const all = schemas();
     if (isRecord(options)) checkNames(options, all.operations[name], all);
     refuseWrong(options, { ...all.operations[name], ...all.common }, 'options');
@@ -143,16 +158,23 @@ function checked<Options extends OperationOptions>(
     const logins = [credentials, sourceCredentials, client?.credentials, client?.proxy, client?.sourceProxy];
     try {
       for await (const event of hiding([...logins, { password: secretValue }], operation, options))
-        yield shownEvent(event);
+        yield show(event);
     } catch (error) {
       throw withOptionHints(error);
     }
+  }
+  return (options) => {
+    const collector = new ResultCollector(findings);
+    return awaitable(
+      (isIterated) => run(options, (event) => collector.saw(event, isIterated)),
+      () => collector.result(Boolean(options.dryRun)),
+    );
   };
 }
 
 async function* hiding<Options>(
   logins: readonly ({ readonly password?: string | undefined } | undefined)[],
-  operation: Operation<Options>,
+  operation: Source<Options>,
   options: Options,
 ): AsyncGenerator<TribEvent, void> {
   const forget = hideSecrets(() => logins.map((login) => login?.password?.toString()));
@@ -164,9 +186,9 @@ async function* hiding<Options>(
 }
 
 function withRequest<Options extends { readonly request: (...args: never[]) => unknown }>(
-  operation: Operation<Options>,
+  operation: Source<Options>,
   form: keyof Schemas['requests'],
-): Operation<Options> {
+): Source<Options> {
   return (options) =>
     operation({
       ...options,
@@ -182,10 +204,10 @@ type WithOptionalRequest<Options, Request> = Omit<Options, 'request'> & {
   readonly request?: Request | undefined;
 };
 
-const addNodeWithDefaults: Operation<WithOptionalRequest<AddNodeOptions, GivenAddNode>> = (options) =>
+const addNodeWithDefaults: Source<WithOptionalRequest<AddNodeOptions, GivenAddNode>> = (options) =>
   runAddNode({ ...options, request: (topology) => addNodeRequest(options.request ?? {}, topology) });
 
-const rebalanceWithDefaults: Operation<WithOptionalRequest<RebalanceOptions, GivenRebalance>> = (options) =>
+const rebalanceWithDefaults: Source<WithOptionalRequest<RebalanceOptions, GivenRebalance>> = (options) =>
   runRebalance({ ...options, request: (topology) => rebalanceRequest(options.request ?? {}, topology) });
 
 interface PlanSeeds {
@@ -233,11 +255,11 @@ type AnyReshard =
  * callback gets its type, and last, because `Parameters<typeof reshard>` reads the last overload.
  */
 interface Reshard {
-  (options: WithSeeds<ReshardOptions>): Events;
-  (options: WithSeeds<ReshardByCountOptions>): Events;
-  (options: WithSeeds<ReshardByRangeOptions>): Events;
-  (options: AnyReshard): Events;
-  (options: WithSeeds<ReshardOptions>): Events;
+  (options: WithSeeds<ReshardOptions>): Change;
+  (options: WithSeeds<ReshardByCountOptions>): Change;
+  (options: WithSeeds<ReshardByRangeOptions>): Change;
+  (options: AnyReshard): Change;
+  (options: WithSeeds<ReshardOptions>): Change;
 }
 
 const reshardByCount = checked('reshardByCount', withSeeds<ReshardByCountOptions>(reshardAsGiven));
@@ -249,8 +271,7 @@ const reshardByRequest = checked('withRequest', withSeeds(withRequest(runReshard
  * `range` and `to`; or a `request` function, which takes precedence.
  *
  * @example
- * for await (const event of reshard({ seeds: '127.0.0.1:7000', from: 'all', to: 7001, slots: 100 }))
- *   if (event.type === 'finished') console.log(event.ok);
+ * const { keys } = await reshard({ seeds: '127.0.0.1:7000', from: 'all', to: 7001, slots: 100 });
  */
 export const reshard: Reshard = (options: AnyReshard) => {
   if (options?.request !== undefined) return reshardByRequest(options);
@@ -258,7 +279,7 @@ export const reshard: Reshard = (options: AnyReshard) => {
 };
 
 /** Compares the ACL users of all nodes. "finished" is `ok` if every node answers and no user differs. */
-export const aclDiff = checked('seeded', withSeeds(runAclDiff));
+export const aclDiff = checked('seeded', withSeeds(runAclDiff), reportIn('users-compared'));
 /** Copies the ACL users of the node `from` to the other nodes. */
 export const aclSync = checked('aclSync', withSeeds(runAclSync));
 /** Adds an empty node to a cluster, by default as a master without slots. */
@@ -266,15 +287,15 @@ export const addNode = checked('addNode', withSeeds(addNodeWithDefaults));
 /** Changes a cluster to match a parsed topology file, and creates the cluster if there is none. */
 export const applyLayout = checked('withLayout', runApplyLayout);
 /** Backs up a cluster into the folder `dir`, with one RDB file for each shard. */
-export const backup = checked('backup', withSeeds(runBackup));
+export const backup = checked('backup', withSeeds(runBackup), ofBackup);
 /** Runs a command on every node, and yields each reply as a "replied" event. */
-export const call = checked('call', inDatabaseOfUrl(withSeeds(runCall)));
+export const call = checked('call', inDatabaseOfUrl(withSeeds(runCall)), ofCall);
 /** Finds the problems of a cluster and yields them in "checked". "finished" is `ok` if none is an error. */
-export const check = checked('zoned', withSeeds(runCheck));
+export const check = checked('zoned', withSeeds(runCheck), ofCheck);
 /** Reports which clients use the connections and buffers of the nodes, in a "clients-listed" event. */
-export const clients = checked('seeded', withSeeds(runClients));
+export const clients = checked('seeded', withSeeds(runClients), reportIn('clients-listed'));
 /** Compares the settings of all nodes. "finished" is `ok` if every node answers and no setting differs. */
-export const configDiff = checked('configDiff', withSeeds(runConfigDiff));
+export const configDiff = checked('configDiff', withSeeds(runConfigDiff), reportIn('settings-compared'));
 /** Changes a setting on all nodes, and undoes the change if a node refuses it. */
 export const configSet = checked('configSet', withSeeds(runConfigSet));
 /** Creates a cluster from empty nodes. */
@@ -288,11 +309,11 @@ export const delNode = checked('withRequest', withSeeds(withRequest(runDelNode, 
 /** Deletes the keys that match a pattern, without asking. With `dryRun`, it deletes nothing. */
 export const deleteKeys = checked('deleteKeys', inDatabaseOfUrl(withSeeds(runDeleteKeys)));
 /** Compares a parsed topology file with the cluster. "finished" is `ok` if nothing differs. */
-export const diff = checked('withLayout', runDiff);
+export const diff = checked('withLayout', runDiff, reportIn('compared'));
 /** Moves all slots of the master that `request` names to the other masters. */
 export const drain = checked('withRequest', withSeeds(withRequest(runDrain, 'ofNode')));
 /** Describes a cluster as a topology file does, in an "exported" event. */
-export const exportLayout = checked('seeded', withSeeds(runExportLayout));
+export const exportLayout = checked('seeded', withSeeds(runExportLayout), ofExport);
 /** Promotes a replica to master, and waits until it has taken over. */
 export const failover = checked('failover', withSeeds(withRequest(runFailover, 'failover')));
 /** Repairs slots, replaces lost masters by their best copies, and reconnects nodes. */
@@ -300,9 +321,9 @@ export const fix = checked('seeded', withSeeds(runFix));
 /** Moves keys from a server outside the cluster into it. With `copy`, the source keeps them. */
 export const importKeys = checked('importKeys', toDatabaseOfUrl(withSeeds<ImportOptions>(runImportKeys)));
 /** Lists or counts the keys of a cluster, or finds the biggest and the hottest. */
-export const keys = checked('keys', inDatabaseOfUrl(withSeeds(runKeys)));
+export const keys = checked('keys', inDatabaseOfUrl(withSeeds(runKeys)), ofKeys);
 /** Yields a "key-located" event for each key, with its slot, master, replicas, type and size. */
-export const locate = checked('locate', withSeeds(runLocate));
+export const locate = checked('locate', withSeeds(runLocate), ofLocate);
 /** Distributes slots, keys, memory or load evenly across the masters. */
 export const rebalance = checked('rebalance', withSeeds(rebalanceWithDefaults));
 /** Lets the source of a `sync` accept writes again after a cutover. */
@@ -318,14 +339,18 @@ export const scale = checked('scale', withSeeds<ScaleOptions>(runScale));
 /** Sets cluster-node-timeout on every node. */
 export const setTimeoutOfNodes = checked('setTimeoutOfNodes', withSeeds(runSetTimeoutOfNodes));
 /** Reads the slow commands of all nodes, and yields them in a "slowlog-read" event. */
-export const slowlog = checked('slowlog', withSeeds(runSlowlog));
+export const slowlog = checked('slowlog', withSeeds(runSlowlog), reportIn('slowlog-read'));
 /** Reads the nodes, roles and slots of a cluster or a group of Sentinels, without looking for problems. */
-export const surveyCluster = checked('zoned', withSeeds(runSurveyCluster));
+export const surveyCluster = checked('zoned', withSeeds(runSurveyCluster), ofSurvey);
 /** Copies a live cluster or server to a cluster, and follows its changes. */
-export const sync = checked('sync', toDatabaseOfUrl(withSeeds<SyncOptions>(runSync)));
+export const sync = checked('sync', toDatabaseOfUrl(withSeeds<SyncOptions>(runSync)), ofSync);
 /** Measures which commands take the time of the nodes, and yields a "commands-measured" event. */
-export const top = checked('seeded', withSeeds(runTop));
+export const top = checked('seeded', withSeeds(runTop), reportIn('commands-measured'));
 /** Compares the data of a cluster with a cluster, server or backup. "finished" is `ok` if nothing differs. */
-export const verify = checked('verify', toDatabaseOfUrl(withSeeds<VerifyOptions>(runVerify)));
+export const verify = checked(
+  'verify',
+  toDatabaseOfUrl(withSeeds<VerifyOptions>(runVerify)),
+  reportIn('verified'),
+);
 /** Waits until a cluster meets the conditions in `for`. Throws a TribError ("timeout") if time runs out. */
-export const wait = checked('wait', withSeeds(runWait));
+export const wait = checked('wait', withSeeds(runWait), ofWait);

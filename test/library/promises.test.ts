@@ -15,7 +15,7 @@ import { simulated } from '../sim/world/vitest.ts';
 simulated();
 
 type Common = trib.OperationOptions & { readonly seeds: string };
-type Start = (common: Common) => AsyncIterable<trib.TribEvent>;
+type Start = (common: Common) => trib.Operation<trib.Result>;
 type Table = Record<string, (scene: Scene) => Start | Promise<Start>>;
 
 const options = trib.defaultMoveOptions;
@@ -161,6 +161,14 @@ describe('an operation', () => {
     }),
   );
 
+  it.each(Object.entries(withoutPlan))('resolves with all its fields: %s', (name, prepare) =>
+    withScene(async (scene) => {
+      const result = await (await prepare(scene))({ seeds: scene.seeds });
+      expect(result).toMatchObject(succeeded);
+      if (name !== 'releaseSource') expect(Object.values(result)).not.toContain(undefined);
+    }),
+  );
+
   it.each(Object.entries(withPlan))('obeys dryRun, approve, signal and savePlan: %s', (name, prepare) =>
     withScene(async (scene) => {
       const start = await prepare(scene);
@@ -179,6 +187,12 @@ describe('an operation', () => {
       expect(await endOf({ approve: async () => false })).toMatchObject({ outcome: 'declined', ok: false });
       const stopped = await endOf({ signal: AbortSignal.abort() }).catch(({ code }) => ({ outcome: code }));
       expect(stopped).toMatchObject({ outcome: 'interrupted' });
+      const { seeds } = scene;
+      expect(await start({ seeds, dryRun: true })).toMatchObject({ outcome: 'planned', plan: {} });
+      expect(await start({ seeds, approve: async () => false })).toMatchObject({ outcome: 'declined' });
+      expect(await start({ seeds, signal: AbortSignal.abort() }).catch(({ code }) => code)).toBe(
+        'interrupted',
+      );
       expect(await state()).toEqual(before);
       // restart.test.ts has nodes that can be restarted.
       if (name === 'restart') return;

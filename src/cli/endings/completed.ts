@@ -2,6 +2,7 @@
 
 import { advice, commandsIn, type Hint, joinText, type Remedy, say, type Text } from '../../core/advice.ts';
 import { counted } from '../../core/counted.ts';
+import type { Reason } from '../../core/reasons.ts';
 import type { Observed } from '../../engine/outcome/observed.ts';
 import { formatRanges, SlotSet } from '../../protocol/slots/slot-set.ts';
 import { rootFindings } from '../views/advice.ts';
@@ -67,6 +68,10 @@ export function wordsOfShortfall({ refusals, findings, warnings }: Observed, see
     message: `Problems are left.${errors[0] === undefined ? '' : ` ${errors[0].message}`}`,
     hint: advised ?? (errors[0]?.remedies?.length ? errors[0].remedies : [seeCluster(seeds)]),
   };
+}
+
+export function reasonOfShortfall({ keyNames, refusals }: Observed): Reason {
+  return keyNames.size > 0 ? 'keys-differ' : refusals > 0 ? 'failed' : 'cluster-unhealthy';
 }
 
 export function seeCluster(seeds: string): Remedy {

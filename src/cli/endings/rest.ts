@@ -17,7 +17,7 @@ import { unfinishedIn } from '../runs/meaning-of-run.ts';
 import { firstToResume } from '../runs/saved-plans.ts';
 import type { Session } from '../session.ts';
 import type { StopTexts } from '../views/output.ts';
-import { seeCluster, type Words, wordsOfShortfall, wordsOfSuccess } from './completed.ts';
+import { reasonOfShortfall, seeCluster, type Words, wordsOfShortfall, wordsOfSuccess } from './completed.ts';
 import { commandToContinue, howLines } from './continuation.ts';
 import type { RunRecord } from './run-record.ts';
 
@@ -57,10 +57,8 @@ export function reasonAndNext(run: Run, { outcome, ok }: Finished): Pick<Finishe
   const isStopped = outcome === 'interrupted';
   const words = isStopped ? wordsOfStop(run, record.left) : ok ? undefined : wordsOfEnd(run);
   if (words === undefined) return {};
-  const { keyNames, refusals } = record.observed;
-  const shortfall = keyNames.size > 0 ? 'keys-differ' : refusals > 0 ? 'failed' : 'cluster-unhealthy';
   const next = nextCommands(words.message, remediesFor(readerOf(session.sides), words.hint));
-  return { reason: isStopped ? 'interrupted' : shortfall, next };
+  return { reason: isStopped ? 'interrupted' : reasonOfShortfall(record.observed), next };
 }
 
 export function howToResume(record: RunRecord): Text {

@@ -16,7 +16,7 @@ export interface Address {
 
 export interface Credentials {
   /** Undefined: the default user. */
-  readonly username: string | undefined;
+  readonly username?: string | undefined;
   readonly password: string;
   /** Called when a server has refused a password. Returns true if `password` is another one now. */
   readonly renew?: ((refused: string) => Promise<boolean>) | undefined;

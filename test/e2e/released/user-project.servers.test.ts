@@ -102,13 +102,19 @@ for (const { title, create, skips } of sources)
     }, installTimeoutMs);
 
     it.each(uses)('runs %s', async (_title, program, args) => {
-      const files = program === 'tsc' ? ['types.ts', 'vitest.spec.ts'] : [];
+      const files = program === 'tsc' ? ['types.ts', 'vitest.spec.ts', 'awaited.ts'] : [];
       const env = { NODE_OPTIONS: program === 'jest' ? '--experimental-vm-modules' : '' };
       await run(join(project, 'node_modules/.bin', program), [...args, ...files], { cwd: project, env });
     });
 
     it('runs node:test', async () => {
       expect(await run(process.execPath, ['--test', 'node.mjs'], { cwd: project })).toMatch(/pass 1\n/);
+    });
+
+    it('awaits a reshard, a backup and a failing operation', async () => {
+      expect(await run(process.execPath, ['awaited.ts', join(dir, 'backup')], { cwd: project })).toBe(
+        'moved 100 slots\nsaved 3 files\nunknown-node\n0 errors\n',
+      );
     });
 
     it('has the commands trib and trib-node', async () => {

@@ -64,15 +64,16 @@ export const automationScenes: Scenes = {
     engine: 'bundled',
     steps: {
       'ts 1': {
-        files: { 'move.mjs': 'ts 1', 'plan.mjs': 'ts 2', 'apply.mjs': 'ts 3' },
+        files: { 'move.mjs': 'ts 1', 'keys.mjs': 'ts 2', 'plan.mjs': 'ts 3', 'apply.mjs': 'ts 4' },
         run: [
           'mkdir node_modules && ln -s "$PROJECT" node_modules/trib',
           'test "$(node move.mjs)" = "true 100"',
         ],
         before: [createCluster(addresses('127.0.0.1', 3, 7000))],
       },
-      'ts 2': { run: ['node plan.mjs && test -s plan.json'] },
-      'ts 3': { run: ['test "$(node apply.mjs)" = "true 100"'] },
+      'ts 2': { run: ['test "$(node keys.mjs | tail -1)" = true'] },
+      'ts 3': { run: ['node plan.mjs && test -s plan.json'] },
+      'ts 4': { run: ['test "$(node apply.mjs)" = "true 100"'] },
     },
   },
 
