@@ -32,7 +32,7 @@ import { withDetails, writeFailureData } from './endings/report-error.ts';
 import { commandsToContinue, type Run, reasonAndNext, wordsOfEnd, wordsOfStop } from './endings/rest.ts';
 import { RunRecord } from './endings/run-record.ts';
 import { writeEnding, writeMessage } from './endings/write.ts';
-import { emptyPlanIn, writePlan } from './files/plan-store.ts';
+import { emptyPlan, writePlan } from './files/plan-store.ts';
 import { type ChangeFlags, changeOptionsOf } from './flags/shared.ts';
 import { Interrupts, type SignalName, signalCodes } from './process/interrupts.ts';
 import { Optimizer } from './process/optimizer.ts';
@@ -174,7 +174,7 @@ export class Runner {
         keys?.saw(event);
         optimizer.saw(event);
         if (event.type === 'planned') this.#nameProfile();
-        if (event.type === 'finished' || event.type === 'paced') await this.#updateFiles(event.type);
+        if (event.type === 'finished' || event.type === 'paced') await this.#updateFiles(event);
         record.saw(event);
         session.sides.cluster.live?.learn(record.cluster, record.observed.troubled);
         this.#progress.saw(event);
@@ -360,16 +360,22 @@ export class Runner {
     };
   }
 
-  async #updateFiles(after: 'finished' | 'paced'): Promise<void> {
-    if (after === 'finished') await this.#emptyEarlierPlan();
+  async #updateFiles(event: Finished | { readonly type: 'paced' }): Promise<void> {
+    if (event.type === 'finished') await this.#writeUnsavedPlan(event);
     else this.#savedPlans.notePace(this.#record.keptFile, this.#paced);
   }
 
-  async #emptyEarlierPlan(): Promise<void> {
-    const file = this.#setup.flags?.plan;
-    if (file === undefined || !this.options.dryRun || this.#hasSavedPlan) return;
-    if (await emptyPlanIn(file))
-      this.#view.show(note(`There is nothing to do, so the plan in ${file} has no steps now.`));
+  /** Writes the file of --plan after a dry run with nothing to do, because a script applies it next. */
+  async #writeUnsavedPlan({ operation, outcome }: Finished): Promise<void> {
+    const [file, record] = [this.#setup.flags?.plan, this.#record];
+    if (file === undefined || !this.options.dryRun || this.#hasSavedPlan || outcome === 'interrupted') return;
+    const seed = record.cluster?.seed ?? this.options.seeds[0];
+    const plan = record.plan ?? (seed && emptyPlan(operation, seed));
+    if (plan === undefined) throw new Error('The dry run has neither a plan nor a cluster.');
+    await writePlan(file, this.#withProfiles(plan));
+    const isPlain = plan.steps.length > 0 || this.#session.mode !== 'human';
+    const text = `There is nothing to do, so the plan in ${file} has no steps now.`;
+    this.#view.show(isPlain ? { type: 'plan-saved', file } : note(text));
   }
 
   /** Saves the plan in the state folder, and in the file of --plan. */

@@ -3,7 +3,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import manifest from '../../oclif.manifest.json' with { type: 'json' };
-import { emptyPlanIn } from '../../src/cli/files/plan-store.ts';
+import { emptyPlan, writePlan } from '../../src/cli/files/plan-store.ts';
 import { commands, type Scene, type Use } from '../e2e/networks/commands.ts';
 import { withScene } from '../e2e/networks/plain-scene.ts';
 import { expectDone, trib } from '../helpers/programs/run.ts';
@@ -40,8 +40,32 @@ it.each(planning)('applies the plan of trib %s', (name) =>
     expect(ran.code, ran.stderr).toBe(0);
     await afterSuccess(ran);
     // As a later dry run with nothing to do leaves it.
-    await emptyPlanIn(file);
+    await writePlan(file, emptyPlan(plan.operation, plan.seed));
     await expectDone('apply', file, '--yes');
+  }),
+);
+
+it.each([
+  'rebalance SEED',
+  'fix SEED',
+  'create SEED --if-not-exists',
+  'add-node OTHER SEED --if-not-exists',
+  'del-node SEED 0123456789012345678901234567890123456789 --if-exists',
+  'del-node SEED --failed',
+  'scale SEED --remove 0123456789012345678901234567890123456789 --if-exists',
+  'replicate SEED --spread',
+  'config set SEED hz 10',
+  'acl sync SEED --from OTHER',
+  'delete-keys SEED --match nothing*',
+])('trib %s saves a plan if there is nothing to do', (line) =>
+  withScene(async ({ live, addressOf }) => {
+    const all = [0, 1, 2, 3, 4, 5].map(addressOf).join(' ');
+    const seeds = line.startsWith('create') ? `${all} --replicas 1` : addressOf(0);
+    const words = line.replace('SEED', seeds).replace('OTHER', addressOf(1)).split(' ');
+    const file = join(live.dir, 'empty.json');
+    await expectDone(...words, '--dry-run', '--plan', file);
+    expect(JSON.parse(readFileSync(file, 'utf8')).steps).toEqual([]);
+    expect(JSON.parse(await expectDone('apply', file, '--json'))).toMatchObject({ ok: true, changed: false });
   }),
 );
 

@@ -4,13 +4,16 @@ import { readdirSync, rmSync } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { basename, dirname, join, resolve } from 'node:path';
 import { ifThrown } from '../../client/command.ts';
+import type { Finished } from '../../context/events.ts';
 import { messageOf, TribError } from '../../core/errors.ts';
 import { ifSystemError, unlessSystemError } from '../../core/expected-errors.ts';
 import { startIdOf } from '../../core/platform/processes.ts';
 import { replaceFile } from '../../core/replace-file.ts';
 import { foreign } from '../../core/secrets.ts';
-import type { Plan } from '../../plan/plan.ts';
+import { hasTraits } from '../../plan/operation-traits.ts';
+import { type Plan, plainPlan } from '../../plan/plan.ts';
 import { parsePlan, serialisePlan } from '../../plan/plan-file.ts';
+import type { Address } from '../../protocol/text/addresses.ts';
 import { readNamedFile } from './named-file.ts';
 
 /** Returns `file`. Throws a TribError: "failed" if it cannot be written, "usage" if another file exists there. */
@@ -26,13 +29,23 @@ export async function writePlan(file: string, plan: Plan): Promise<string> {
   return file;
 }
 
-/** For a dry run with nothing to do: an earlier plan in its file would pass for its result. Returns false if there is none. */
-export async function emptyPlanIn(file: string): Promise<boolean> {
-  const stats = await stat(file).catch(ifSystemError(undefined));
-  const plan = stats?.isFile() ? await planIn(file) : undefined;
-  if (!plan?.steps.length) return false;
-  await writePlan(file, { ...plan, steps: [] });
-  return true;
+/** The plan of a run that has found nothing to do before it made one. */
+export function emptyPlan(operation: Finished['operation'], { host, port }: Address): Plan {
+  const plan = plainPlan('topology', { host, port }, []);
+  switch (operation) {
+    case 'create':
+      return { ...plan, operation, replicas: 0, antiAffinity: 'perfect' };
+    case 'reshard':
+      return { ...plan, operation, slots: 0 };
+    case 'rebalance':
+      return { ...plan, operation, by: 'slots', thresholdPercent: 0, shares: [] };
+    case 'add-node':
+      return { ...plan, operation, masterChosen: false };
+    case 'scale':
+      return { ...plan, operation, added: [], removed: [], replicas: 0 };
+    default:
+      return hasTraits(operation) ? plainPlan(operation, plan.seed, []) : plan;
+  }
 }
 
 /** Throws the system error and leaves no partial file. */

@@ -143,7 +143,7 @@ export const planFlags = {
   ...changeFlags,
   plan: string({
     summary:
-      'Save the plan to a file before the first change. With --dry-run, only save it; "trib apply FILE" runs it.',
+      'Save the plan to a file before the first change. With --dry-run, only save it, also without steps; "trib apply FILE" runs it.',
     helpValue: 'FILE',
   }),
 };
