@@ -2,12 +2,13 @@
 
 import { isIP, type Socket } from 'node:net';
 import { asAlternative, type Hint, type Remedy } from '../core/advice.ts';
+import { anySignal } from '../core/any-signal.ts';
 import { type Clock, delay } from '../core/clock.ts';
 import { messageOf, TribError } from '../core/errors.ts';
 import { codeOf } from '../core/file-errors.ts';
 import { systemNetwork } from '../core/network.ts';
 import { type Address, formatAddress } from '../protocol/text/addresses.ts';
-import { ConnectionBroke, ConnectionLost, LocalFailure } from './command.ts';
+import { ConnectionBroke, ConnectionLost, ifFailed, LocalFailure } from './command.ts';
 import { openTunnel, type SocksProxy, tunnelQuestion } from './proxy.ts';
 import { certificateOf, openTlsSocket, plainPortHint, type TlsSettings, tlsFailure } from './tls.ts';
 
@@ -52,7 +53,7 @@ async function dialOnce(address: Address, clock: Clock, options: DialOptions): P
   const { tls, proxy, proxyWatch, connectTimeoutMs: timeoutMs } = options;
   const signal = proxy === undefined ? options.signal : undefined;
   const open = async (): Promise<Socket> => {
-    if (proxy === undefined) return openSocket(address, clock, timeoutMs, signal);
+    if (proxy === undefined) return openTcp(address, clock, timeoutMs, signal);
     const socket = await dialProxy(proxy, clock, options);
     await openTunnel(socket, proxy, address, timeoutMs).catch(async (error: unknown) => {
       // A proxy closes the connection if it cannot reach the node, but also if it ends.
@@ -118,7 +119,7 @@ const proxyHint = 'Is the proxy running? ssh -D PORT offers one.';
 
 /** Throws a ConnectionLost. */
 export function dialProxy(proxy: Address, clock: Clock, { connectTimeoutMs }: DialOptions): Promise<Socket> {
-  return openSocket(proxy, clock, connectTimeoutMs).catch((error: TribError) => {
+  return openTcp(proxy, clock, connectTimeoutMs).catch((error: TribError) => {
     if (error instanceof LocalFailure) throw error;
     const Failure = isRefused(error) ? ProxyRefuses : ConnectionLost;
     const why = error.cause instanceof Error ? reasonOf(error.cause) : noAnswer(connectTimeoutMs);
@@ -128,12 +129,48 @@ export function dialProxy(proxy: Address, clock: Clock, { connectTimeoutMs }: Di
   });
 }
 
+/**
+ * Connects to the first address of a name that answers in time. Node.js gives up on each address but the last
+ * after a fraction of a second, so such an address is dialled again beside the next ones. A longer limit in
+ * Node.js would let one dead address use up the time of all.
+ */
+function openTcp(address: Address, clock: Clock, timeoutMs: number, signal?: AbortSignal): Promise<Socket> {
+  if (isIP(address.host) !== 0) return openSocket(address, clock, timeoutMs, signal);
+  const deadlineMs = clock.monotonicMs() + timeoutMs;
+  const won = new AbortController();
+  const ended = anySignal(won.signal, signal);
+  const { promise, resolve, reject } = Promise.withResolvers<Socket>();
+  const take = (socket: Socket): void => {
+    if (won.signal.aborted) socket.destroy();
+    won.abort();
+    resolve(socket);
+  };
+  const slowOnes: Promise<unknown>[] = [];
+  const onSlow = (host: string): void => {
+    const leftMs = Math.max(0, deadlineMs - clock.monotonicMs());
+    const attempt = openSocket({ host, port: address.port }, clock, leftMs, ended);
+    slowOnes.push(attempt.then(take, ifFailed(undefined)));
+  };
+  openSocket(address, clock, timeoutMs, ended, { onSlow }).then(take, async (error: unknown) => {
+    await Promise.allSettled(slowOnes);
+    reject(error);
+  });
+  return promise;
+}
+
+interface SocketOptions {
+  readonly tls?: TlsSettings;
+  readonly tcp?: Socket;
+  /** Called with each address of a name on which Node.js has given up. */
+  readonly onSlow?: (ip: string) => void;
+}
+
 function openSocket(
   address: Address,
   clock: Clock,
   timeoutMs: number,
   signal?: AbortSignal,
-  { tls, tcp }: { readonly tls?: TlsSettings; readonly tcp?: Socket } = {},
+  { tls, tcp, onSlow }: SocketOptions = {},
 ): Promise<Socket> {
   return new Promise((resolve, reject) => {
     const { host, port } = address;
@@ -163,6 +200,7 @@ function openSocket(
     const onAbort = (): void => fail(unreachable(address, 'the attempt was ended here'));
     signal?.addEventListener('abort', onAbort);
     socket.once('error', onError);
+    if (onSlow !== undefined) socket.on('connectionAttemptTimeout', onSlow);
     if (tls !== undefined) socket.once('close', onClose);
     socket.once(tls === undefined ? 'connect' : 'secureConnect', () => {
       timer.cancel();
