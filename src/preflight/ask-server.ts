@@ -4,7 +4,7 @@ import { type Reply, ReplyError, refusal } from '../client/command.ts';
 import type { NodeClient } from '../client/node-client.ts';
 import { writeSettings } from '../cluster/checks/refused-writes.ts';
 import { parseUsers } from '../cluster/settings/acl-users.ts';
-import { disklessLoad, saveSettings } from '../cluster/settings/persistence.ts';
+import { disklessLoad, preloadFile, saveSettings } from '../cluster/settings/persistence.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
 import { infoLoadedModules, parseInfo } from '../protocol/text/info.ts';
 import { requestLimitSettings } from '../protocol/text/request-limit.ts';
@@ -25,7 +25,13 @@ export async function askServer(
   const questions = [['INFO'], ['INFO', 'commandstats'], ['ACL', 'LIST'], ['FUNCTION', 'LIST', 'WITHCODE']];
   const [[text, stats, users, functions], settings, secrets] = await Promise.all([
     client.pipeline(questions, { repeatable: true }),
-    askSettings(client, [...writeSettings, ...requestLimitSettings, ...saveSettings, disklessLoad]),
+    askSettings(client, [
+      ...writeSettings,
+      ...requestLimitSettings,
+      ...saveSettings,
+      disklessLoad,
+      preloadFile,
+    ]),
     askSettings(client, ['requirepass', 'masterauth']),
   ]);
   // Without INFO, the server would seem to have no keys and no memory limit.

@@ -1,7 +1,7 @@
 /** Names what trib does to keep moved keys through a failure of their target, and refuses --durable where it cannot hold. Pure. */
 
 import { replicasOf } from '../cluster/model/topology.ts';
-import { fsyncPolicyOf, keepsCopyOnDisk } from '../cluster/settings/persistence.ts';
+import { fsyncPolicyOf, keepsCopyOnDisk, skipsOwnFiles } from '../cluster/settings/persistence.ts';
 import type { Copying } from '../move/migrate/copy-budget.ts';
 import { operationTraits } from '../plan/operation-traits.ts';
 import { skipsSave } from '../plan/plan.ts';
@@ -99,8 +99,15 @@ function whyNotDurable({ step, target }: Flow, facts: Facts): PreflightResult[] 
   const hasFailed =
     operationTraits[facts.plan.operation].followsLosses ||
     (step.kind === 'move-slots' && step.formerIds !== undefined);
-  if (hasFailed || hasReplica(target, facts) || hasAppendOnlyFile(target.info) || savesSnapshots(target))
-    return [];
+  if (hasFailed || hasReplica(target, facts)) return [];
+  if (skipsOwnFiles(target.settings))
+    return [
+      refused(
+        `--durable cannot protect keys on ${target.name}, which has no running replica, and skips its own files because of preload-file.`,
+        'Give it a replica, or leave out --durable.',
+      ),
+    ];
+  if (hasAppendOnlyFile(target.info) || savesSnapshots(target)) return [];
   return [
     refused(
       `--durable cannot protect keys on ${target.name}, which has neither a running replica nor persistence.`,

@@ -1,7 +1,9 @@
-/** Keeps keys from moving out of the files of a cluster to a new master that has no persistence. Pure. */
+/** Keeps keys from moving out of the files of a cluster to a new master that has no persistence, or to one that skips its files. Pure. */
 
 import { nodeById } from '../cluster/model/topology.ts';
+import { skipsOwnFiles } from '../cluster/settings/persistence.ts';
 import { asAlternative, withFlag } from '../core/advice.ts';
+import { operationTraits } from '../plan/operation-traits.ts';
 import type { PreflightResult } from '../plan/reports.ts';
 import { hasAppendOnlyFile } from '../protocol/text/info.ts';
 import type { Facts, Flow } from './facts.ts';
@@ -30,19 +32,28 @@ function leavesFiles(flow: Flow, facts: Facts): boolean {
   if (source === undefined || isCache(source) || !(step.kind === 'move-slots' || way === 'take-over'))
     return false;
   const saves = hasAppendOnlyFile(source.info) || Boolean(source.settings?.get('save'));
+  if (!saves || skipsOwnFiles(source.settings)) return false;
+  // Such a target writes files, so its operator takes it for persistent, whether it has slots or not.
+  if (skipsOwnFiles(target.settings)) return !operationTraits[facts.plan.operation].isUrgent;
   const isNew =
     !nodeById(facts.topology, target.id)?.slotCount && setupFor(target.id, facts.plan) === undefined;
-  return saves && isNew && !hasAppendOnlyFile(target.info) && target.settings?.get('save') === '';
+  return isNew && !hasAppendOnlyFile(target.info) && target.settings?.get('save') === '';
 }
 
 function objectionTo(flow: Flow, facts: Facts): PreflightResult {
   const { source, target } = flow;
-  const remedy = isJoining(flow, facts)
+  const giveSettings = isJoining(flow, facts)
     ? withFlag('To copy the settings of the cluster, add --copy-setup.', '--copy-setup')
     : `Give it the settings save and appendonly of ${source?.name} first.`;
+  const [fault, remedy] = skipsOwnFiles(target.settings)
+    ? [
+        'skips its own files because of preload-file',
+        'Remove preload-file from its configuration, and restart it first.',
+      ]
+    : ['has no persistence', giveSettings];
   return refusedUnless(
     facts.options.allowDataLoss,
-    `${target.name} has no persistence, unlike ${source?.name}, so a restart would lose the keys that it gets.`,
+    `${target.name} ${fault}, unlike ${source?.name}, so a restart would lose the keys that it gets.`,
     [
       remedy,
       asAlternative(withFlag('To do without persistence there, add --allow-data-loss.', '--allow-data-loss')),

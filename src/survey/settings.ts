@@ -11,6 +11,7 @@ import { comparedSettings, secretSettings } from '../cluster/checks/drift.ts';
 import { failoverSettings } from '../cluster/checks/eligibility.ts';
 import { writeSettings } from '../cluster/checks/refused-writes.ts';
 import { parseUsers, type Users } from '../cluster/settings/acl-users.ts';
+import { preloadFile } from '../cluster/settings/persistence.ts';
 import { canonicalName, canonicalValue, isSecretSetting } from '../protocol/text/directives.ts';
 import { configGets, settingsOf } from './ask-settings.ts';
 import { passwordRule } from './setups.ts';
@@ -23,6 +24,7 @@ const plainNames: readonly string[] = [
   ...fileSettings,
   'maxclients',
   'protected-mode',
+  preloadFile,
 ];
 /** The hashes of all passwords seen; the index is the number. */
 const secrets: string[] = [];

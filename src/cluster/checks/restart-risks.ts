@@ -13,6 +13,7 @@ import { describeState, isUp } from '../model/node-state.ts';
 import { missingFor, whyBehind } from '../model/readiness.ts';
 import { type ClusterNode, nameOfNode, nodeById, replicasOf, type Topology } from '../model/topology.ts';
 import { seedsOf } from '../remedies/remedy.ts';
+import { skipsOwnFiles } from '../settings/persistence.ts';
 import { isOpen } from '../settings/setup.ts';
 
 /** Not errors, but a restart or a failover would turn them into errors. */
@@ -70,7 +71,10 @@ export function isPersistent({ view }: ClusterNode): boolean {
 /** A sentence if the only copy of some keys ends with the process. */
 export function dataLossOf(topology: Topology, node: ClusterNode): string | undefined {
   const keys = node.view?.keyCount ?? 0;
-  if (keys === 0 || !isLoneMaster(topology, node) || isPersistent(node)) return undefined;
+  if (keys === 0 || !isLoneMaster(topology, node)) return undefined;
+  if (skipsOwnFiles(node.view?.settings))
+    return `${nameOfNode(node)} has no replica, and preload-file makes it skip its own files, so a restart discards every write since its start.`;
+  if (isPersistent(node)) return undefined;
   const why =
     node.view?.settings === undefined
       ? 'has no append only file and denies CONFIG GET save, so a restart may discard'

@@ -10,6 +10,13 @@ export function fsyncPolicyOf(settings: ReadonlyMap<string, string> | undefined)
   return settings?.get(noFsyncOnRewrite) === 'yes' ? 'no' : (settings?.get('appendfsync') ?? 'everysec');
 }
 
+export const preloadFile = 'preload-file';
+
+/** True if the server loads a given file at its start, and skips the files that it writes. Redis 8.10 can. */
+export function skipsOwnFiles(settings: ReadonlyMap<string, string> | undefined): boolean {
+  return Boolean(settings?.get(preloadFile));
+}
+
 export const disklessLoad = 'repl-diskless-load';
 
 /** True if a replica writes the snapshot of its master to its RDB file before it loads it. */
