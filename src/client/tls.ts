@@ -38,6 +38,8 @@ export interface TlsMaterial extends Pick<TlsSettings, 'verifyName'> {
    */
   readonly ciphers?: string | undefined;
   readonly cipherSuites?: string | undefined;
+  /** OpenSSL's names of the groups for the key exchange, separated by colons. */
+  readonly groups?: string | undefined;
 }
 
 /** The parsed material, which can be used for any number of connections. */
@@ -62,6 +64,7 @@ export function tlsSettings(material: TlsMaterial): TlsSettings {
       ...(authorities.length === 0 ? {} : { ca: [...authorities] }),
       ...identity,
       ciphers: cipherList(material),
+      ecdhCurve: material.groups,
     });
     return { context, authorities, serverName, verify, verifyName };
   } catch (error) {
@@ -83,6 +86,8 @@ function materialProblem(code: string, error: unknown): string {
       return 'The key of --key does not belong to the certificate of --cert.';
     case 'ERR_SSL_NO_CIPHER_MATCH':
       return '--tls-ciphers or --tls-ciphersuites names no cipher that is known here.';
+    case 'ERR_CRYPTO_OPERATION_FAILED':
+      return '--tls-groups names a group that is not known here. Separate names such as X25519 with colons.';
     case 'ERR_OSSL_BAD_DECRYPT':
     case 'ERR_MISSING_PASSPHRASE':
     case 'ERR_OSSL_CRYPTO_INTERRUPTED_OR_CANCELLED':

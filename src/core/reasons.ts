@@ -19,6 +19,7 @@ export const reasons = {
   'source-is-cluster': lasting('The source is a cluster node, and a single server is needed.'),
   'too-few-nodes': lasting('There are not enough masters or replicas for the request.'),
   'confirmation-needed': lasting('The change needs a confirmation, and there is no terminal to ask on.'),
+  'nothing-to-resume': lasting('This machine has no unfinished plan to resume or forget.'),
   'invalid-input': lasting('Another argument, option or file is wrong or missing.'),
 
   'connection-refused': passing('Nothing listens at the address.'),

@@ -20,6 +20,7 @@ import { proxyOf, type Settings, settingsIn } from './settings.ts';
 export const passwordFlags = inGroup('GLOBAL', {
   pass: string({
     char: 'a',
+    aliases: ['password'],
     summary: 'Password for the nodes; safer in REDISCLI_AUTH or VALKEYCLI_AUTH.',
     helpValue: 'PASSWORD',
   }),
@@ -50,7 +51,9 @@ export const connectionFlags = {
 /** Those that take a value, with their dashes. */
 export const valuedConnectionFlags: ReadonlySet<string> = new Set([
   '-a',
-  ...Object.entries(connectionFlags).flatMap(([name, { type }]) => (type === 'option' ? `--${name}` : [])),
+  ...Object.entries(connectionFlags).flatMap(([name, { type, aliases = [] }]) =>
+    type === 'option' ? [name, ...aliases].map((one) => `--${one}`) : [],
+  ),
 ]);
 
 /** A command has only the flags that affect it: one that contacts no nodes has no password or TLS flags. */
@@ -93,7 +96,7 @@ export function secretsOfRun(argv: readonly string[]): string[] {
   const typed = typedPasswords.getOrInsertComputed(argv, () =>
     argv.flatMap((word, at) => {
       const [flag, value = argv[at + 1]] =
-        /^(?:-a|--(?:(?:cluster-)?from-)?pass)(?:=(.*))?$/s.exec(word) ?? [];
+        /^(?:-a|--(?:(?:cluster-)?from-)?pass|--password)(?:=(.*))?$/s.exec(word) ?? [];
       return flag === undefined ? [] : (value ?? []);
     }),
   );

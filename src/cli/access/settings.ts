@@ -28,6 +28,7 @@ const table = {
   'verify-name': { kind: 'switch', source: true, redisCli: false },
   'tls-ciphers': { kind: 'text', source: false, redisCli: true },
   'tls-ciphersuites': { kind: 'text', source: false, redisCli: true },
+  'tls-groups': { kind: 'text', source: false, redisCli: true },
   zones: { kind: 'path', source: false, redisCli: false },
   'separate-volumes': { kind: 'switch', source: false, redisCli: false },
 } as const;

@@ -27,6 +27,7 @@ const advisedSwitches = [
 export const commonOptions: Readonly<Record<string, Option>> = {
   '-a': valued('pass'),
   '--pass': valued('pass'),
+  '--password': valued('pass'),
   '--user': valued('user'),
   '--askpass': toggle('askpass'),
   '--tls': toggle('tls'),
@@ -38,6 +39,7 @@ export const commonOptions: Readonly<Record<string, Option>> = {
   '--insecure': toggle('insecure'),
   '--tls-ciphers': valued('tls-ciphers'),
   '--tls-ciphersuites': valued('tls-ciphersuites'),
+  '--tls-groups': valued('tls-groups'),
   '-t': valued('connect-timeout'),
   // Flags of trib, for scripts that adopt them step by step.
   '--json': toggle('json'),

@@ -32,9 +32,19 @@ export const tlsFlags = inGroup('TLS', {
   insecure: boolean({ summary: 'Accept any certificate of the nodes.' }),
   'tls-ciphers': string({ summary: 'Ciphers for TLS 1.2 and older.', helpValue: 'LIST' }),
   'tls-ciphersuites': string({ summary: 'Cipher suites for TLS 1.3.', helpValue: 'LIST' }),
+  'tls-groups': string({ summary: 'Groups for the key exchange, such as X25519:P-256.', helpValue: 'LIST' }),
 });
 
-const valued = ['cacert', 'cacertdir', 'cert', 'key', 'sni', 'tls-ciphers', 'tls-ciphersuites'] as const;
+const valued = [
+  'cacert',
+  'cacertdir',
+  'cert',
+  'key',
+  'sni',
+  'tls-ciphers',
+  'tls-ciphersuites',
+  'tls-groups',
+] as const;
 
 /** A clause about flags that do not fit together, or undefined. */
 export function whyTlsIsWrong(flags: TlsFlags, prefix: string): string | undefined {
@@ -70,6 +80,7 @@ export async function tlsOf(flags: TlsFlags, prefix = '--'): Promise<TlsSettings
     verifyName: flags['verify-name'] ?? (!flags.insecure && (flags.cacert ?? flags.cacertdir) === undefined),
     ciphers: flags['tls-ciphers'],
     cipherSuites: flags['tls-ciphersuites'],
+    groups: flags['tls-groups'],
   });
 }
 

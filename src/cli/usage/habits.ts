@@ -43,7 +43,7 @@ const flagSynonyms = inverted({
   '--from': '--source --src',
   '--match': '--pattern --include',
   '--master-id': '--replica-of --replicaof --slaveof --primary --primary-id',
-  '--pass': '--password --auth',
+  '--pass': '--auth',
   '--quiet': '--silent',
   '--slots': '--count',
   '--tls': '--ssl',
@@ -105,6 +105,13 @@ const explanations = new Map(
     'node:stop node:restart node:shutdown': say`Stop or restart a single server with its supervisor. If it is a master, first run ${advice`trib failover`}.`,
   }).flatMap(([words, text]) => words.split(' ').map((word) => [word, text])),
 );
+
+/** Names the commands that show a cluster, for an address or profile that `status` or `node` does not take. */
+export function inspectHint(word: string): Text {
+  // An address may be a URL with a password, so only a profile is repeated.
+  const cluster = /^[@+][\w.-]+$/.test(word) ? word : 'HOST:PORT';
+  return say`To check a running cluster: ${advice`trib check ${cluster}`}\nTo list its nodes: ${advice`trib nodes ${cluster}`}`;
+}
 
 /** Names the command for two words such as "node list", if there is one. */
 export function phraseHint(first: string, second = ''): Text | undefined {
@@ -198,6 +205,11 @@ const falseFriends: readonly (readonly [usage: RegExp, flags: RegExp, hint: stri
     /^call /,
     /^-[hpu]$/,
     'Give the address as an argument, without a flag: HOST:PORT. The command then runs on every node.',
+  ],
+  [
+    /^import /,
+    /^--(match|exclude|pattern|include|prefix)$/,
+    'import takes all keys. To copy only some, use trib sync --match PATTERN.',
   ],
   [/^import /, /^--keep$/, 'To keep the keys on the source too, use --copy.'],
   [/^backup /, /^-o$/, 'Give DIR as an argument, without -o. For output as JSON, use --json.'],

@@ -9,7 +9,7 @@ import { advice, joinText, say, type Text } from '../../core/advice.ts';
 import { messageOf, TribError } from '../../core/errors.ts';
 import { foreign, quotedInput } from '../../core/secrets.ts';
 import { NotAnAddress } from '../../protocol/text/addresses.ts';
-import { argumentHint, flagHints, phraseHint } from './habits.ts';
+import { argumentHint, flagHints, inspectHint, phraseHint } from './habits.ts';
 
 /** True if oclif has refused -h, unless a host follows it as in redis-cli: a script must not take the help for a success. */
 export function asksForHelp(error: unknown, argv: readonly string[]): boolean {
@@ -117,7 +117,8 @@ function reworded(error: unknown, commandId: string, command: Command.Class): un
     });
   }
   if (error.message.startsWith('Unexpected argument') && known.includes('--dir')) {
-    const other = commandId === 'status' ? say`For any other cluster: ${advice`trib check HOST:PORT`}` : hint;
+    const [, word = ''] = /^Unexpected arguments?: ([^\s,]+)/.exec(error.message) ?? [];
+    const other = commandId === 'status' ? inspectHint(word) : hint;
     const message = `trib ${commandId} takes no arguments: it works on a cluster on this machine, whose folder --dir names.`;
     return new TribError('usage', message, { hint: other });
   }

@@ -19,6 +19,7 @@ const misplacedFlags = [
   '-q',
   '--verbose',
   '--pass',
+  '--password',
   '--pass-command',
   '--master',
   '--timeout',
@@ -100,9 +101,9 @@ export class Call extends TribCommand {
 
 /** A password flag after the command belongs to the command, but is probably misplaced. */
 function withoutPassFlag(word: string, index: number, words: readonly string[]): string {
-  return ['-a', '--pass'].includes(words[index - 1] ?? '')
+  return ['-a', '--pass', '--password'].includes(words[index - 1] ?? '')
     ? '***'
-    : word.replace(/^--pass=.*/s, '--pass=***');
+    : word.replace(/^(--pass(?:word)?)=.*/s, '$1=***');
 }
 
 /** The command as it is shown, with *** in place of passwords. */

@@ -3,13 +3,13 @@
 import { impliedCluster, takeCluster } from '../../cli/access/seeds.ts';
 import { TribCommand } from '../../cli/base-command.ts';
 import { wholeNumber } from '../../cli/flags/shared.ts';
-import { isProfileName } from '../../cli/profiles/word.ts';
 import { writeJson } from '../../cli/session.ts';
 import { wrongWords } from '../../cli/usage/words.ts';
 import { eventLine } from '../../cli/views/data.ts';
 import { exitCodes } from '../../core/errors.ts';
 import { unescapeKey } from '../../core/escape.ts';
 import type { KeyLocation } from '../../survey/key-location.ts';
+import { beginsWithKey, withKeyHint } from './first-word.ts';
 import { locationsText } from './lines.ts';
 import { locate } from './run.ts';
 
@@ -17,7 +17,7 @@ export class Locate extends TribCommand {
   static override group = { name: 'inspect', position: 9 } as const;
   static override summary = 'Show the slot, master, replicas, type and size of keys.';
   static override description =
-    'Give a key as trib prints it: \\xNN is a byte, and \\\\ a backslash. The size is the memory of the key; the length counts the bytes of a string or the elements of a collection. While a slot moves, the output says which end has the key. A key that does not exist has the type "none". The exit code is 1 only if a key could not be looked up.';
+    'Give a key as trib prints it: \\xNN is a byte, and \\\\ a backslash. The size is the memory of the key; the length counts the bytes of a string or the elements of a collection. While a slot moves, the output says which end has the key. A key that does not exist has the type "none". The exit code is 1 only if a key could not be looked up.\n\nWith a default cluster, HOST:PORT may be left out. A first key such as user:6379 can then pass for an address: name the cluster before it.';
   static override usage = 'locate HOST:PORT KEY...';
   static override examples = [
     "<%= config.bin %> locate 127.0.0.1:7000 user:42 '{user:42}:cart'",
@@ -34,11 +34,7 @@ export class Locate extends TribCommand {
 
   override async run(): Promise<void> {
     const { flags, words } = await this.read(Locate);
-    // A key such as user:42 looks like an address.
-    const [first = ''] = words;
-    const isOnlyKey =
-      words.length === 1 && !isProfileName(first) && !/^(?:localhost:|\[|[\d.]+:\d+$)|:\/\//.test(first);
-    const implied = isOnlyKey ? await impliedCluster({ onlyReads: true }) : undefined;
+    const implied = beginsWithKey(words) ? await impliedCluster({ onlyReads: true }) : undefined;
     const { cluster, rest: keys } =
       implied === undefined
         ? await takeCluster(words, 1, { onlyReads: true })
@@ -47,9 +43,13 @@ export class Locate extends TribCommand {
     const session = await this.session(flags, cluster);
     const request = { keys: keys.map(unescapeKey), database: flags.database };
     const locations: KeyLocation[] = [];
-    for await (const event of locate({ ...request, ...session.connection })) {
-      if (session.mode === 'events') session.print(eventLine(event));
-      if (event.type === 'key-located') locations.push(event.location);
+    try {
+      for await (const event of locate({ ...request, ...session.connection })) {
+        if (session.mode === 'events') session.print(eventLine(event));
+        if (event.type === 'key-located') locations.push(event.location);
+      }
+    } catch (error) {
+      throw keys.length < words.length ? withKeyHint(error, words[0] ?? '') : error;
     }
     const errors = new Set(locations.flatMap(({ error }) => error ?? []));
     if (errors.size > 0) process.exitCode = exitCodes.failed;

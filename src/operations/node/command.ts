@@ -1,7 +1,7 @@
 /** `trib node`: runs a Redis Cluster node. All arguments belong to the node, as with redis-server. */
 import { existsSync } from 'node:fs';
 import { Command } from '@oclif/core/command';
-import { phraseHint } from '../../cli/usage/habits.ts';
+import { inspectHint, phraseHint } from '../../cli/usage/habits.ts';
 import { TribError } from '../../core/errors.ts';
 
 export class Node extends Command {
@@ -21,6 +21,10 @@ export class Node extends Command {
     // The node parses its own arguments.
     this.parsed = true;
     const [file = ''] = this.argv;
+    if (/^[@+]|^[^-].*:\d+$|^\w+:\/\//.test(file) && !existsSync(file))
+      throw new TribError('usage', 'trib node starts a server, and takes no address of a cluster.', {
+        hint: inspectHint(file),
+      });
     const hint = phraseHint('node', file);
     if (hint !== undefined && !existsSync(file))
       throw new TribError(

@@ -68,6 +68,7 @@ export class Resume extends TribCommand {
     ...changeFlags,
     ...sourceFlags,
     ...restartFlags,
+    'if-exists': boolean({ summary: 'Succeed if there is nothing to resume or forget.' }),
     forget: boolean({
       summary: 'Delete the unfinished plans, with their copies of keys, and leave the cluster as it is.',
       exclusive: ['dry-run', 'join-timeout'],
@@ -87,15 +88,15 @@ export class Resume extends TribCommand {
     const accessFor = async (plan: Plan): Promise<Access> =>
       hasOwnAccess(plan) ? accessOf(flags, ...(await clustersOf(plan))) : session;
     const all = plansIn(savedPlans, flags.forget);
-    for (const file of savedPlans.unreadable())
-      session.printError(
-        say`Skipping ${file}, which this trib cannot read as a plan. For the reason: ${advice`trib apply ${file} --dry-run`}`,
-      );
+    const hasUnreadable = warnOfUnreadable(savedPlans, session);
     const found =
       seeds.length === 0 ? await besideTheirClusters(all, accessFor) : await ofCluster(all, seeds, session);
-    if (found.length === 0 && savedPlans.hasRunningPlan()) throw onlyRunning();
+    // A plan that cannot be read may be unfinished.
+    const ending = { ifExists: flags['if-exists'] && !hasUnreadable, forgets: flags.forget };
+    const endWithNothing = (error: TribError) => reportNothing(error, ending, session);
+    if (found.length === 0) return endWithNothing(nothingFound(savedPlans, seeds.length > 0));
     if (flags.forget) {
-      refuseToForget(found, seeds.length > 0);
+      if (seeds.length === 0 && found.length > 1) throw severalToForget(found);
       const jobs = await jobsBeside(found, seeds.length === 0 ? accessFor : async () => session);
       return forget(found, jobs, savedPlans, session);
     }
@@ -103,7 +104,10 @@ export class Resume extends TribCommand {
     const reported = closeFinished(done, flags, savedPlans, session);
     const left = found.filter((candidate) => !done.includes(candidate));
     if (left.length === 0 && reported !== undefined) return endAfterReport(reported, flags, session);
-    const chosen = await choose(left, done, flags, session, seeds.length > 0);
+    const [latest] = left;
+    if (latest === undefined)
+      return endWithNothing(nothingToResume(flags['dry-run'] ? [] : done, seeds.length > 0));
+    const chosen = await choose(latest, left, flags, session, seeds.length > 0);
     refuseOtherDatabase(chosen.plan, words);
     const isAsked = !(flags.yes || approvesAll(process.env));
     if (!isAsked) refuseAbandoned(chosen, savedPlans);
@@ -135,6 +139,28 @@ function closeFinished(
   return reported[0];
 }
 
+/** Returns true if there is such a file. */
+function warnOfUnreadable(savedPlans: SavedPlans, session: Session): boolean {
+  const files = savedPlans.unreadable();
+  for (const file of files)
+    session.printError(
+      say`Skipping ${file}, which this trib cannot read as a plan. For the reason: ${advice`trib apply ${file} --dry-run`}`,
+    );
+  return files.length > 0;
+}
+
+/** Throws the error, unless the operator accepts that there is nothing to resume. */
+function reportNothing(
+  error: TribError,
+  { ifExists, forgets }: { readonly ifExists: boolean; readonly forgets: boolean },
+  session: Session,
+): void {
+  if (!ifExists) throw error;
+  const result = { ok: true, changed: false, unchanged: true, ...(forgets && { deleted: [] }) };
+  if (session.mode === 'human') session.print(error.message);
+  else writeResult(session, 'resume', result);
+}
+
 function endAfterReport({ plan }: EarlierRun, flags: ChangeFlags, session: Session): Promise<void> {
   const state = flags['dry-run']
     ? 'The plan is done. Its command is refused until you resume without --dry-run.'
@@ -156,11 +182,6 @@ function plansIn(savedPlans: SavedPlans, forgets: boolean): Unfinished[] {
     ...savedPlans.movesWithoutPlan(),
     ...(forgets ? savedPlans.unsavedWithoutPlan() : []),
   ];
-}
-
-function refuseToForget(found: readonly EarlierRun[], isNamed: boolean): void {
-  if (found.length === 0) throw nothingToResume([], isNamed);
-  if (!isNamed && found.length > 1) throw severalToForget(found);
 }
 
 function forget(
@@ -190,17 +211,15 @@ function forget(
   }
 }
 
-/** The plan to finish. `left` begins with the latest. */
+/** The plan to finish. `left` begins with `latest`. */
 async function choose(
+  latest: EarlierRun,
   left: readonly EarlierRun[],
-  done: readonly EarlierRun[],
   flags: ChangeFlags,
   session: Session,
   isNamed: boolean,
 ): Promise<EarlierRun> {
-  const [first, ...others] = left;
-  if (first === undefined) throw nothingToResume(flags['dry-run'] ? [] : done, isNamed);
-  if (others.length === 0) return first;
+  if (left.length === 1) return latest;
   const asker = new Asker(session);
   const preferred = isNamed && (flags.yes || approvesAll(process.env)) && firstToResume(left);
   if (preferred) {
@@ -214,17 +233,22 @@ async function choose(
   if (!asker.hasPrompts || flags.yes) throw severalPlans(left);
   const choices = left.map((candidate) => ({ name: describeRun(candidate), value: candidate.file }));
   const file = await askForOne('Which plan do you want to finish?', choices);
-  return left.find((candidate) => candidate.file === file) ?? first;
+  return left.find((candidate) => candidate.file === file) ?? latest;
 }
 
 function nothingToResume(done: readonly EarlierRun[], isNamed: boolean): TribError {
   const finished = done.map((run) => asState(`Removed a plan that is already done: ${nameOfRun(run)}.`));
   const what = say`${isNamed ? 'No unfinished plan on this machine is for that cluster' : 'All plans saved on this machine are done'}. To finish slots that another tool or machine left half moved: ${advice`trib fix HOST:PORT`}`;
-  return new TribError('usage', 'There is nothing to resume.', { hint: [...finished, what] });
+  return new TribError('usage', 'There is nothing to resume.', {
+    reason: 'nothing-to-resume',
+    hint: [...finished, what],
+  });
 }
 
-function onlyRunning(): TribError {
+function nothingFound(savedPlans: SavedPlans, isNamed: boolean): TribError {
+  if (!savedPlans.hasRunningPlan()) return nothingToResume([], isNamed);
   return new TribError('usage', 'There is nothing to resume.', {
+    reason: 'nothing-to-resume',
     hint: say`A trib on this machine is still running a plan. To see or pause the jobs of a cluster: ${advice`trib pace HOST:PORT`}`,
   });
 }

@@ -96,8 +96,8 @@ describe('command lines of redis-cli', () => {
       'check --tls --cacert=ca --cacertdir=d --cert=c --key=k --sni=n --insecure a:1',
     ],
     [
-      '--tls --tls-ciphers A:B --tls-ciphersuites C --cluster check a:1',
-      'check --tls --tls-ciphers=A:B --tls-ciphersuites=C a:1',
+      '--tls --tls-ciphers A:B --tls-ciphersuites C --tls-groups D --cluster check a:1',
+      'check --tls --tls-ciphers=A:B --tls-ciphersuites=C --tls-groups=D a:1',
     ],
     ['--cluster check a:1 --verbose --no-raw --raw -c -e -2 -3 -4 -6 --mono', 'check a:1'],
     ['-n 2 -r 3 -i 1 -d x -D y --show-pushes no --cluster check a:1', 'check a:1'],

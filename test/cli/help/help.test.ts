@@ -88,7 +88,7 @@ describe('habits that trib does not meet', () => {
     [['remove-node'], 'Did you mean `trib del-node`?'],
     [['check', '--host', 'a'], 'Give the address as an argument'],
     [['-h', 'a', '-p', '1', 'check'], 'Give the address as an argument'],
-    [['--password', 'geheim', 'check'], 'Did you mean --pass?'],
+    [['--auth', 'geheim', 'check'], 'Did you mean --pass?'],
     [['reshard', '--slots', '100-200'], 'use --range 100-200'],
     [['reshard', '--from', '5b2c', '10a4', '--to', '8f30'], '--from A,B'],
     [['--user', 'ops', '--cacert', 'ca.crt', 'check', 'a:1'], '--cacert needs --tls.'],

@@ -44,6 +44,11 @@ describe.each(Object.entries(commands).filter(([name]) => name !== 'node'))('tri
 
 it.each([
   ['status 127.0.0.1:7000', 'trib check HOST:PORT'],
+  ['status @prod', 'trib check @prod'],
+  ['status @prod', 'trib nodes @prod'],
+  ['node 127.0.0.1:7000', 'trib nodes HOST:PORT'],
+  ['node @prod', 'trib check @prod'],
+  ['import 127.0.0.1:7000 --from 127.0.0.1:6379 --match a*', 'trib sync --match'],
   ['down 127.0.0.1:7000', 'takes no arguments'],
   ['node list', '`trib nodes`'],
   ['node status', '`trib check`'],

@@ -147,6 +147,15 @@ export const tlsRows = rowsOf('fix', [
     with: 'TLS_CHACHA20_POLY1305_SHA256',
   },
   {
+    flag: 'tls-groups',
+    typed: '--tls-groups=P-384',
+    promise: 'offers only these groups for the key exchange',
+    observe: async (flags) =>
+      (await connection(['--tls', cacert, ...flags], { ecdhCurve: 'X25519' })) !== undefined,
+    without: true,
+    with: false,
+  },
+  {
     flag: 'pass-command',
     typed: '--pass-command=echo secret',
     promise: 'logs in with what the command prints',
