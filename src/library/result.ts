@@ -1,6 +1,5 @@
 /** Follows the events of an operation, and gives the result or the error of a program that awaits it. Pure. */
 
-import { reasonOfShortfall, wordsOfShortfall } from '../cli/endings/completed.ts';
 import type { Topology } from '../cluster/model/topology.ts';
 import { seedsOf } from '../cluster/remedies/remedy.ts';
 import type { Finished, TribEvent } from '../context/events.ts';
@@ -9,6 +8,7 @@ import { joinText } from '../core/advice.ts';
 import { counted } from '../core/counted.ts';
 import { TribError } from '../core/errors.ts';
 import { RunOutcome } from '../engine/outcome/outcome.ts';
+import { reasonOfShortfall, wordsOfShortfall } from '../engine/outcome/shortfall.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
 import type { Findings } from './findings.ts';
 import { withOptionHints } from './option-hints.ts';

@@ -112,6 +112,8 @@ const values: Readonly<Record<string, string>> = {
 const ignoredOnPurpose = [
   // It only changes the output; operations/metrics.servers.test.ts tests that.
   'check --prometheus',
+  // It only matters without a plan; cli/usage/scripts.test.ts tests that.
+  'resume --if-exists',
   'rebalance --auto-weights',
 ];
 

@@ -1,11 +1,9 @@
 /** Words the ending of a run that has come to its end without an error, but not as a plain success. Pure. */
 
-import { advice, commandsIn, type Hint, joinText, type Remedy, say, type Text } from '../../core/advice.ts';
-import { counted } from '../../core/counted.ts';
-import type { Reason } from '../../core/reasons.ts';
+import { advice, type Hint, joinText, say, type Text } from '../../core/advice.ts';
 import type { Observed } from '../../engine/outcome/observed.ts';
+import { seeCluster } from '../../engine/outcome/shortfall.ts';
 import { formatRanges, SlotSet } from '../../protocol/slots/slot-set.ts';
-import { rootFindings } from '../views/advice.ts';
 
 export interface Words {
   readonly message: Text;
@@ -53,30 +51,4 @@ export function wordsOfSuccess({ failovers, account, troubled, doubts }: Observe
       hint: say`Nothing, if this is a cache. To see memory and limits: ${advice`trib nodes ${seeds}`}`,
     };
   return { message, hint: 'Nothing is left to do.' };
-}
-
-/** Nodes have refused a change, or problems are left. The lines above have the details. */
-export function wordsOfShortfall({ refusals, findings, warnings }: Observed, seeds: string): Words {
-  if (refusals > 0)
-    return {
-      message: `${counted(refusals, 'node has', 'nodes have')} refused the change.`,
-      hint: 'Remove the cause that the reply names, and run the same command again.',
-    };
-  const errors = rootFindings(findings).filter(({ severity }) => severity === 'error');
-  const advised = warnings.findLast((text) => commandsIn(text).length > 0);
-  return {
-    message: `Problems are left.${errors[0] === undefined ? '' : ` ${errors[0].message}`}`,
-    hint: advised ?? (errors[0]?.remedies?.length ? errors[0].remedies : [seeCluster(seeds)]),
-  };
-}
-
-export function reasonOfShortfall({ keyNames, refusals }: Observed): Reason {
-  return keyNames.size > 0 ? 'keys-differ' : refusals > 0 ? 'failed' : 'cluster-unhealthy';
-}
-
-export function seeCluster(seeds: string): Remedy {
-  return {
-    text: say`See the state of the cluster: ${advice`trib check ${seeds}`}`,
-    isPlain: true,
-  };
 }

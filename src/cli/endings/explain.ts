@@ -21,13 +21,13 @@ import {
 } from '../../core/advice.ts';
 import { isCausedBy, TribError } from '../../core/errors.ts';
 import { advises, commandsOf } from '../../core/next.ts';
+import { seeCluster } from '../../engine/outcome/shortfall.ts';
 import { AtomicMigrationFailed } from '../../move/atomic/failure.ts';
 import { KeysStay } from '../../move/migrate/stuck-slot.ts';
 import { MoveStopped } from '../../move/stop.ts';
 import { idsOf, isBlank } from '../../plan/steps/step-kind.ts';
 import { NotTheMaster } from '../../survey/standalone.ts';
 import { KeysDiffer, keysOfSlots } from '../../transfer/keys-differ.ts';
-import { seeCluster } from './completed.ts';
 import { commandToContinue, howLines } from './continuation.ts';
 import { howToContinue, howToResume, type Run, whatIsLeft } from './rest.ts';
 import type { RunRecord } from './run-record.ts';

@@ -8,13 +8,13 @@ import { messageOf, type RunEnd, TribError, wholeHint } from '../../core/errors.
 import { escapeJsonControls } from '../../core/escape.ts';
 import { plainText, remediesFor, textFor } from '../../core/render.ts';
 import { shortestSecret } from '../../core/secrets.ts';
+import { seeCluster } from '../../engine/outcome/shortfall.ts';
 import { readerOf, type Sides } from '../access/advised-access.ts';
 import type { CliDialect } from '../dialects/dialect.ts';
 import { areStreamsJoined, documentText, writeError } from '../process/standard-streams.ts';
 import type { OutputMode, Session } from '../session.ts';
 import { eventHead } from '../views/event-head.ts';
 import { printable } from '../views/style.ts';
-import { seeCluster } from './completed.ts';
 import type { RunState } from './ending.ts';
 import { arrange } from './ending.ts';
 

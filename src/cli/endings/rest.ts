@@ -7,6 +7,7 @@ import { compareTexts } from '../../core/compare-texts.ts';
 import { counted } from '../../core/counted.ts';
 import { nextCommands } from '../../core/next.ts';
 import { remediesFor } from '../../core/render.ts';
+import { reasonOfShortfall, seeCluster, wordsOfShortfall } from '../../engine/outcome/shortfall.ts';
 import { leavesJournal } from '../../move/journal/open.ts';
 import { hasTraits, operationTraits } from '../../plan/operation-traits.ts';
 import type { Step } from '../../plan/plan.ts';
@@ -17,7 +18,7 @@ import { unfinishedIn } from '../runs/meaning-of-run.ts';
 import { firstToResume } from '../runs/saved-plans.ts';
 import type { Session } from '../session.ts';
 import type { StopTexts } from '../views/output.ts';
-import { reasonOfShortfall, seeCluster, type Words, wordsOfShortfall, wordsOfSuccess } from './completed.ts';
+import { type Words, wordsOfSuccess } from './completed.ts';
 import { commandToContinue, howLines } from './continuation.ts';
 import type { RunRecord } from './run-record.ts';
 

@@ -117,7 +117,7 @@ function reworded(error: unknown, commandId: string, command: Command.Class): un
     });
   }
   if (error.message.startsWith('Unexpected argument') && known.includes('--dir')) {
-    const [, word = ''] = /^Unexpected arguments?: ([^\s,]+)/.exec(error.message) ?? [];
+    const word = 'args' in error && Array.isArray(error.args) ? String(error.args[0]) : '';
     const other = commandId === 'status' ? inspectHint(word) : hint;
     const message = `trib ${commandId} takes no arguments: it works on a cluster on this machine, whose folder --dir names.`;
     return new TribError('usage', message, { hint: other });
