@@ -1,8 +1,10 @@
 /** Reports which processes of a local cluster are running, and the health of the cluster. */
+
 import type { Finding } from '../cluster/findings/finding.ts';
 import { findProblems, hasErrors } from '../cluster/findings/health.ts';
 import type { Topology } from '../cluster/model/topology.ts';
 import { withPool } from '../context/open-pool.ts';
+import { advice, say } from '../core/advice.ts';
 import { TribError } from '../core/errors.ts';
 import { foreign } from '../core/secrets.ts';
 import type { Credentials } from '../protocol/text/addresses.ts';
@@ -37,7 +39,7 @@ export async function status(dir: string, given: Credentials | undefined): Promi
   const cluster = readState(dir);
   if (cluster === undefined) {
     throw new TribError('failed', `No cluster was started from ${foreign(dir)}.`, {
-      hint: 'Start one with trib up.',
+      hint: say`To start one: ${advice`trib up --detach --dir ${foreign(dir) === dir ? dir : 'DIR'}`}`,
     });
   }
   const running = cluster.nodes.filter(isRunning);

@@ -1,12 +1,13 @@
 /** Writes plans to disk atomically; never overwrites other files. */
 
-import { readdirSync, rmSync } from 'node:fs';
+import { readdirSync, realpathSync, rmSync } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { basename, dirname, join, resolve } from 'node:path';
 import { ifThrown } from '../../client/command.ts';
 import type { Finished } from '../../context/events.ts';
-import { messageOf, TribError } from '../../core/errors.ts';
+import { TribError } from '../../core/errors.ts';
 import { ifSystemError, unlessSystemError } from '../../core/expected-errors.ts';
+import { reasonOf } from '../../core/file-errors.ts';
 import { startIdOf } from '../../core/platform/processes.ts';
 import { replaceFile } from '../../core/replace-file.ts';
 import { foreign } from '../../core/secrets.ts';
@@ -20,9 +21,10 @@ import { readNamedFile } from './named-file.ts';
 export async function writePlan(file: string, plan: Plan): Promise<string> {
   await refuseOtherFile(file);
   try {
-    writeWhole(file, serialisePlan(plan));
+    // A link stays, so that its target does not keep an earlier plan.
+    writeWhole(unlessSystemError(() => realpathSync(file)) ?? file, serialisePlan(plan));
   } catch (error) {
-    throw new TribError('failed', `Cannot write the plan to ${foreign(file)}: ${foreign(messageOf(error))}`, {
+    throw new TribError('failed', `Cannot write the plan to ${foreign(file)}: ${foreign(reasonOf(error))}.`, {
       unchanged: true,
     });
   }

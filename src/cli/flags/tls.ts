@@ -6,6 +6,7 @@ import { boolean, string } from '@oclif/core/flags';
 import type { TlsSettings } from '../../client/tls.ts';
 import { messageOf, TribError } from '../../core/errors.ts';
 import { ifSystemError } from '../../core/expected-errors.ts';
+import { reasonOf } from '../../core/file-errors.ts';
 import { limits } from '../../core/limits.ts';
 import { readLimited } from '../../core/read-limited.ts';
 import { foreign } from '../../core/secrets.ts';
@@ -114,6 +115,9 @@ async function authoritiesOf({ cacert, cacertdir, insecure }: TlsFlags, prefix: 
 
 function read(file: string, flag: string): Promise<Buffer> {
   return readLimited(file, limits.tlsFile).catch((error: unknown) => {
-    throw new TribError('usage', `Cannot read the file of ${flag}: ${foreign(messageOf(error))}`);
+    throw new TribError(
+      'usage',
+      `Cannot read the file of ${flag}, ${foreign(file)}: ${foreign(reasonOf(error))}.`,
+    );
   });
 }
