@@ -6,6 +6,7 @@ import { isOnlyPaused } from '../checks/refused-writes.ts';
 import type { Finding, FindingKind } from '../findings/finding.ts';
 import { describeState, isGone, stateOf } from '../model/node-state.ts';
 import { type ClusterNode, nameOfNode, nodeById, type Topology } from '../model/topology.ts';
+import { isLocked } from '../settings/write-lock.ts';
 import { writesMissed } from './copy-age.ts';
 import { hasSettings, predictElection } from './election.ts';
 import { describeImpact } from './impact.ts';
@@ -152,8 +153,13 @@ function ofNode(topology: Topology, node: ClusterNode): Prospect {
   return { heals: lasts ? 'no' : 'unknown', reason };
 }
 
-/** Keys can expire, replicas can return, and a server repeats a failed save. Only a pause has a known end. */
+/** Keys can expire, replicas can return, and a server repeats a failed save. Only a pause has a known end, and the lock of a cutover has none. */
 function ofRefusedWrites(node: ClusterNode): Prospect {
+  if (isLocked(node.view?.settings ?? new Map()))
+    return {
+      heals: 'no',
+      reason: `a cutover has locked ${nameOfNode(node)}, and only a sync with --release ends that`,
+    };
   if (!isOnlyPaused(node))
     return { heals: 'unknown', reason: `${nameOfNode(node)} refuses writes while the cause below lasts` };
   const leftMs = node.view?.pause?.leftMs;
