@@ -38,6 +38,8 @@ export interface Context extends OperationOptions {
   readonly isJoinTimeoutGiven: boolean;
   /** ID of this run among the running jobs. */
   readonly jobId: string;
+  /** ID of the running sync that this run takes over from. Its lock is no obstacle. */
+  readonly predecessor?: string | undefined;
   /** Answers other trib processes once the run has locked its nodes. */
   readonly job: Job;
   readonly crashes: CrashWatch;

@@ -99,7 +99,7 @@ async function* approveAndRun(
 /**
  * Looks for the locks of other runs without taking one. They also show a run whose user may not use Pub/Sub.
  */
-async function refuseLocked(plan: Plan, topology: Topology, context: RunContext): Promise<void> {
+export async function refuseLocked(plan: Plan, topology: Topology, context: RunContext): Promise<void> {
   if (context.includeMoving === true) return;
   const lock = new Lock(plan, topology, context);
   await lock.refuseRivals().finally(() => lock.release());

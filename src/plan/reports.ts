@@ -196,6 +196,8 @@ export interface SyncResult {
   readonly isContinued: boolean;
   /** Present if trib could not follow the source, so that the copy may lack writes made during the run. */
   readonly unfollowed?: true;
+  /** Present if the sync has ended because another one has taken over for a cutover. */
+  readonly handedOver?: true;
   readonly cutover: {
     /** From the pause of the source until the target was complete; null if an earlier run did the cutover. */
     readonly stoppedMs: number | null;

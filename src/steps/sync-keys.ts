@@ -5,8 +5,10 @@ import { TribError } from '../core/errors.ts';
 import type { SyncKeys } from '../plan/steps/sync-keys.ts';
 import { type Address, formatAddress } from '../protocol/text/addresses.ts';
 import { admit } from '../sync/admit.ts';
+import { Bridge } from '../sync/bridge.ts';
 import { Checkpoint } from '../sync/checkpoint.ts';
 import { type Ends, withEnds } from '../sync/ends.ts';
+import { askToHandOver } from '../sync/hand-over.ts';
 import { judgeZeroOfSync } from '../sync/other-databases.ts';
 import { Watch } from '../sync/proof/watch.ts';
 import { Sync } from '../sync/run.ts';
@@ -19,6 +21,7 @@ export function syncKeys(step: SyncKeys, context: StepContext): Promise<Outcome>
   return withEnds({ ...step, target, scope: new Scope(step) }, context, async (ends) => {
     refuseOtherSource(step, ends);
     await refuseNewlyOccupied(step, ends, context);
+    const bridge = await takeOverStreams(step, ends, context);
     const checkpoint = new Checkpoint(step, ends);
     const watch = new Watch(ends.target, ends.scope);
     try {
@@ -30,13 +33,32 @@ export function syncKeys(step: SyncKeys, context: StepContext): Promise<Outcome>
         return admit(step, ends, checkpoint);
       });
       if (admission.start !== 'complete')
-        return await new Sync({ request: step, ends, checkpoint, admission }, watch, context).run();
+        return await new Sync({ request: step, ends, checkpoint, admission }, watch, context, bridge).run();
     } finally {
+      bridge?.close();
       watch.close();
     }
     context.emit({ type: 'synced', written: 0, deleted: 0, isContinued: true, cutover: { stoppedMs: null } });
     return 'already';
   });
+}
+
+/** Ends the sync that this one takes over from, if there is one. Returns the writes of the source since then. */
+async function takeOverStreams(
+  step: SyncKeys,
+  ends: Ends,
+  context: StepContext,
+): Promise<Bridge | undefined> {
+  const [dir, jobId] = [step.stateDir, context.predecessor];
+  if (dir === undefined || jobId === undefined) return undefined;
+  const bridge = new Bridge(ends.source);
+  try {
+    await askToHandOver({ dir, jobId }, ends, bridge, context);
+    return bridge;
+  } catch (error) {
+    bridge.close();
+    throw error;
+  }
 }
 
 /**

@@ -99,7 +99,10 @@ function schemaOfProgress() {
     /** At the end of the run: of the target, or after a cutover of the source. */
     writes: v.optional(list(writeCount)),
     cutover: v.optional(v.picklist(['begun', 'done'])),
-    /** Files of earlier versions lack the rest. */
+    /** Files of earlier versions lack the rest. This is the run that follows, unless it was killed. */
+    follower: v.optional(
+      v.object({ jobId: v.pipe(v.string(), v.regex(/^[0-9a-f]{16}$/)), functions: v.boolean() }),
+    ),
     ledger: v.optional(
       v.object({
         name: ledgerName,
@@ -171,6 +174,8 @@ export class Checkpoint {
   /** The runs since that one, the latest first. */
   readonly since: readonly EarlierRun[];
   readonly cutovers: readonly Cutover[];
+  /** The runs that follow this source for this target, or were killed while they did. */
+  readonly followers: readonly (NonNullable<Progress['follower']> & { readonly scope: Scope })[];
   /** A cutover has sent applications to the target, and no later one has brought them back to the source. */
   readonly isTargetInUse: boolean;
   /** A cutover from this source or its address was killed when the source may have been locked already. */
@@ -205,6 +210,9 @@ export class Checkpoint {
     const relation = (saved: Saved) => relationTo(saved, source.layout.names, this.#addresses);
     const own = ofTarget.find((saved) => scope.isSameAs(saved) && relation(saved) === 'same');
     this.found = own;
+    this.followers = ofTarget.flatMap((saved) =>
+      saved.follower && relation(saved) === 'same' ? { ...saved.follower, scope: new Scope(saved) } : [],
+    );
     this.#name = own?.name ?? `${systemRandom.hex(16)}.json`;
     this.unreadable = unreadable;
     const ignored = ofServers.find(

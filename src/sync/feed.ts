@@ -32,11 +32,11 @@ export interface WriteListener {
 
 export class Feed {
   readonly #source: DataSet;
-  readonly #listener: WriteListener;
   readonly #avoidedUntilMs = new Map<string, number>();
   #link = new AbortController();
   #commands: { readonly runId: string | undefined; readonly positions: KeyPositions } | undefined;
   #isClosed = false;
+  listener: WriteListener;
   /** What the checkpoint says about this feed. */
   state: FeedState;
   /** How far it has read. */
@@ -52,7 +52,7 @@ export class Feed {
 
   constructor(source: DataSet, state: FeedState, listener: WriteListener) {
     this.#source = source;
-    this.#listener = listener;
+    this.listener = listener;
     this.state = state;
     this.position = state.copied;
     void this.#follow();
@@ -118,7 +118,7 @@ export class Feed {
       onCommand: (args, offset) => {
         const effect = effectOf(args, positions);
         const db = effect.kind === 'select' ? effect.db : this.position.db;
-        this.#listener.onWrite({ id, offset, db: this.#source.swap(db), args }, this.#swapped(effect));
+        this.listener.onWrite({ id, offset, db: this.#source.swap(db), args }, this.#swapped(effect));
         this.position = { id, offset, db };
       },
     }).finally(() => client.close());
@@ -153,7 +153,7 @@ export class Feed {
   }
 
   async #keyPositions(shard: Shard): Promise<KeyPositions> {
-    const { askPositions = keyPositionsOn } = this.#listener;
+    const { askPositions = keyPositionsOn } = this.listener;
     const runId = runIdOf(shard.info);
     if (this.#commands === undefined || this.#commands.runId !== runId)
       this.#commands = { runId, positions: await askPositions(this.#source.pool.at(shard)) };

@@ -38,10 +38,16 @@ export class Feeds {
   /** Set for a cutover: no feed waits for a replica, or tries another one. */
   isHurried = false;
 
-  constructor(source: DataSet, states: readonly FeedState[], listener: FeedListener) {
+  /** `running` returns a feed that continues a state already, if there is one. */
+  constructor(
+    source: DataSet,
+    states: readonly FeedState[],
+    listener: FeedListener,
+    running?: (state: FeedState) => Feed | undefined,
+  ) {
     this.#source = source;
     this.#listener = listener;
-    this.#feeds = states.map((state) => new Feed(source, state, listener));
+    this.#feeds = states.map((state) => running?.(state) ?? new Feed(source, state, listener));
   }
 
   get states(): FeedState[] {
@@ -98,6 +104,13 @@ export class Feeds {
   /** The node whose stream is followed for a shard. */
   nodeOf({ position }: Shard): Peer | undefined {
     return this.#feeds.find((feed) => feed.position.id === position.id)?.node;
+  }
+
+  /** Removes a feed without closing it. */
+  take(isWanted: (feed: Feed) => boolean): Feed | undefined {
+    const feed = this.#feeds.find(isWanted);
+    this.#feeds = this.#feeds.filter((other) => other !== feed);
+    return feed;
   }
 
   close(): void {

@@ -11,8 +11,10 @@ import type { SyncProgress } from '../plan/reports.ts';
 import type { SyncKeys } from '../plan/steps/sync-keys.ts';
 import { continuing } from './admit.ts';
 import { audit, countDifference } from './audit.ts';
+import type { Bridge } from './bridge.ts';
 import { cutOver, giveUp } from './cutover.ts';
 import { checkExpiries } from './cutover-checks.ts';
+import { HandOver } from './hand-over.ts';
 import type { Inspection } from './inspect.ts';
 import { SourceLock } from './lock.ts';
 import type { Watch } from './proof/watch.ts';
@@ -34,13 +36,14 @@ export class Sync {
   readonly #syncer: Syncer;
   readonly #inspection: Inspection;
   readonly #watch: Watch;
+  readonly #handOver: HandOver | undefined;
   readonly #ended = new AbortController();
   #isContinued = false;
   #isInspecting = false;
   #written = 0;
   #phase: SyncProgress['phase'] = 'copying';
 
-  constructor(inspection: Inspection, watch: Watch, context: StepContext) {
+  constructor(inspection: Inspection, watch: Watch, context: StepContext, bridge?: Bridge) {
     const step = inspection.request;
     this.#step = step;
     this.#inspection = inspection;
@@ -56,7 +59,10 @@ export class Sync {
     };
     const { proxyWatch } = context.pool.options;
     if (proxyWatch !== undefined && step.until === 'stopped') proxyWatch.waitsUntil = this.#context.signal;
-    this.#syncer = new Syncer(inspection, this.#context);
+    this.#syncer = new Syncer(inspection, this.#context, bridge);
+    bridge?.close();
+    const { dir } = inspection.checkpoint;
+    this.#handOver = dir === undefined ? undefined : new HandOver(dir, inspection.ends.target, context);
   }
 
   async run(): Promise<'done'> {
@@ -71,7 +77,7 @@ export class Sync {
         emit(warning(await giveUp(new SourceLock(syncer.ends.source), syncer, this.#context)));
       await this.#copy();
       if (this.#step.until === 'stopped') await this.#follow();
-      syncer.obstacles.refuse();
+      else syncer.obstacles.refuse();
       if (this.#step.until === 'caught-up') await this.#checkCopy(writes);
       const cutover = this.#step.until === 'cutover' ? { stoppedMs: await this.#cutOver() } : null;
       emit({
@@ -80,6 +86,7 @@ export class Sync {
         deleted: syncer.deleted,
         isContinued: this.#isContinued,
         ...(!this.#step.readsStream && { unfollowed: true }),
+        ...(this.#step.until === 'stopped' && { handedOver: true }),
         cutover,
       });
       return 'done';
@@ -90,7 +97,7 @@ export class Sync {
       this.#ended.abort();
       syncer.close();
       if (syncer.usage !== undefined) emit({ type: 'usage-seen', ...syncer.usage.report });
-      await Promise.all([syncer.saveEnd(), this.#reportEnd()]);
+      await Promise.all([syncer.saveEnd().finally(() => this.#handOver?.close()), this.#reportEnd()]);
     }
   }
 
@@ -154,13 +161,16 @@ export class Sync {
     await audit(this.#syncer, this.#context);
   }
 
-  async #follow(): Promise<never> {
+  /** Resolves only when a cutover takes over. */
+  async #follow(): Promise<void> {
     const { clock } = this.#context;
+    this.#syncer.saveFollowing();
     this.#enter('following');
     for (;;) {
       const nextMs = clock.monotonicMs() + roundMs;
       this.#syncer.copyMovedSlots(reshardQuietMs);
       await this.#syncer.round();
+      if (await this.#handOver?.grant(this.#syncer.syncedMs)) return;
       if (!this.#syncer.hasBulkWork) await delay(clock, Math.max(0, nextMs - clock.monotonicMs()));
     }
   }

@@ -20,6 +20,7 @@ import type { Address } from '../protocol/text/addresses.ts';
 import { retryUnavailable } from '../transfer/live/retry-unavailable.ts';
 import { allSlots } from '../transfer/live/shard.ts';
 import type { KeyName } from '../transfer/write/entries.ts';
+import type { Bridge } from './bridge.ts';
 import { Changes, inDatabases, type Rescan } from './changes.ts';
 import type { Checkpoint, FeedState, Progress } from './checkpoint.ts';
 import { Copier } from './copier.ts';
@@ -76,13 +77,18 @@ export class Syncer {
   #cutover: Progress['cutover'];
   #syncedMs = never;
   #deleted = 0;
+  #isFollowing = false;
   /** Ignores the pace, while the clients of the source wait. */
   isUrgent = false;
   /** Called with the keys that a round has copied because they had changed. */
   onCopied: (names: readonly KeyName[]) => void = () => {};
 
   /** Reads the streams from the `saved` progress on. Call `begin` before the first round. */
-  constructor({ request: step, ends, checkpoint, admission }: Inspection, context: StepContext) {
+  constructor(
+    { request: step, ends, checkpoint, admission }: Inspection,
+    context: StepContext,
+    bridge?: Bridge,
+  ) {
     const { saved } = admission;
     this.ends = ends;
     this.#step = step;
@@ -110,7 +116,8 @@ export class Syncer {
       onGap: this.#onGap.bind(this),
       onReplaced: context.allowDataLoss ? undefined : this.#onReplaced.bind(this),
     };
-    if (step.readsStream) this.#feeds = new Feeds(ends.source, saved?.feeds ?? [], listener);
+    const running = (state: FeedState) => bridge?.continue(state, listener);
+    if (step.readsStream) this.#feeds = new Feeds(ends.source, saved?.feeds ?? [], listener, running);
     else this.#onGap(SlotSet.fromRanges(allSlots), undefined);
     for (const data of [ends.source, ends.target])
       data.throttle = (master, commands) =>
@@ -210,8 +217,15 @@ export class Syncer {
     return (await this.#copies?.withRaces(error)) ?? error;
   }
 
+  /** Lets a cutover find this run in the checkpoint. */
+  saveFollowing(): void {
+    this.#isFollowing = true;
+    this.#save();
+  }
+
   /** Call this after the last round. */
   async saveEnd(): Promise<void> {
+    this.#isFollowing = false;
     if (this.#copies === undefined) return;
     if (this.#cutover === 'done') this.#save(await countWrites(this.ends.source));
     // After a cutover that ran out of time, a round may still write.
@@ -384,6 +398,9 @@ export class Syncer {
         },
         usage: this.usage?.saved,
         cutover: this.#cutover,
+        follower: this.#isFollowing
+          ? { jobId: this.#context.jobId, functions: this.#step.functions }
+          : undefined,
         writes,
         ledger: ledger.state,
         edits: edited.counts,

@@ -68,6 +68,11 @@ export async function nameJobsIn(error: unknown, context: JobContext, topology: 
   return (await findSilentMove(context, topology)) ?? error;
 }
 
+const afterCrash = `If its host has crashed, its lock expires after ${expiryMs / 1000} s.`;
+/** A sync that follows never ends by itself, and only its own state folder can show which keys are its copies. */
+const besideSync =
+  'To cut over, wait until that sync says "Following", then run its line with --cutover on its machine, with the same user and state folder. For another sync, stop it first.';
+
 /**
  * Returns the refusal for a node that another run has locked. If the user of that run may not use Pub/Sub,
  * only the name of its connection shows the run.
@@ -79,7 +84,7 @@ export function lockHeld(node: Peer, operation: string | undefined, from: string
       reason: 'another-run-active',
       node: nameOfRef(node),
       unchanged: true,
-      hint: `Wait until it ends. If its host has crashed, its lock expires after ${expiryMs / 1000} s.`,
+      hint: operation === 'sync' ? say`${besideSync}\n${afterCrash}` : `Wait until it ends. ${afterCrash}`,
     },
   );
 }

@@ -73,6 +73,27 @@ export async function hasSilentJob(pool: ClientPool, nodes: readonly Peer[]): Pr
   );
 }
 
+/** True if the run holds its lock on one of the nodes, or answers. Undefined if no node lists its clients. */
+export async function isRunning(
+  pool: ClientPool,
+  nodes: readonly Peer[],
+  jobId: string,
+): Promise<boolean | undefined> {
+  const connections = new NamedConnections(nodes, pool);
+  let isKnown = false;
+  try {
+    for (const node of nodes) {
+      const clients = await connections.clientsOn(node);
+      if (clients.map(lockOf).some((lock) => lock?.jobId === jobId && !lock.hasExpired)) return true;
+      isKnown ||= clients.length > 0;
+    }
+  } finally {
+    connections.close();
+  }
+  if ((await runningJobs(pool, nodes)).some(({ id }) => id === jobId)) return true;
+  return isKnown ? false : undefined;
+}
+
 /** Throws a TribError ("auth") if `node` does not let this user count the jobs, or ask those that there are. */
 export async function requireAccessToJobs(pool: ClientPool, node: Peer): Promise<void> {
   try {

@@ -57,10 +57,15 @@ function progress(): (event: TribEvent) => string {
 }
 
 function resultLines(result: EventOf<'synced'>, session: Session): Text[] {
-  const { written, deleted, unfollowed, cutover } = result;
+  const { written, deleted, unfollowed, handedOver, cutover } = result;
   const ok = (text: string): Text => marked('done', text, session);
   const counts = `${counted(written, 'key')} copied, ${deleted} deleted`;
   if (unfollowed) return [ok(`The scan of the source has ended: ${counts}.`)];
+  if (handedOver)
+    return [
+      ok(`A sync with --cutover has taken over from this one: ${counts}.`),
+      'Keep your applications on the source until it reports that the cutover is complete.',
+    ];
   if (cutover === null) return [ok(`The target has caught up: ${counts}.`)];
   const { stoppedMs, release = 'trib sync --from HOST:PORT --release' } = cutover;
   return [

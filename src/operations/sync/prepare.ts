@@ -1,12 +1,15 @@
 /** Plans a sync, and reports its risks before the approval. */
 
 import { whyNoStream } from '../../client/replication-link.ts';
+import { slotHolders, type Topology } from '../../cluster/model/topology.ts';
 import type { Context } from '../../context/context.ts';
 import { note, warning } from '../../context/events.ts';
 import type { TargetOptions } from '../../context/options.ts';
 import { asAlternative, say, withFlag } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
 import { type Selection, savedSelection } from '../../core/selection.ts';
+import { refuseLocked } from '../../engine/run-plan.ts';
+import { defaultMoveOptions, plainPlan, refTo } from '../../plan/plan.ts';
 import { defaultCutoverTimeoutMs, type SyncKeys } from '../../plan/steps/sync-keys.ts';
 import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
 import { replicationIdOf } from '../../protocol/text/history.ts';
@@ -29,6 +32,7 @@ import { withOtherLine } from '../../transfer/live/other-line.ts';
 import { retryUnavailable } from '../../transfer/live/retry-unavailable.ts';
 import type { TypedUrls } from '../../transfer/live/slash-zero.ts';
 import { isZeroOpen } from '../../transfer/live/slash-zero.ts';
+import { findPredecessor } from './predecessor.ts';
 
 export interface SyncOptions extends TargetOptions, SourceAddress, Selection {
   /**
@@ -52,20 +56,32 @@ export interface SyncOptions extends TargetOptions, SourceAddress, Selection {
   readonly stateDir?: string | undefined;
 }
 
-/** Changes nothing. Throws a TribError. */
+/** `predecessor`: the job ID of the sync to take over from. Changes nothing. Throws a TribError. */
 export async function planSync(
   options: SyncOptions & TypedUrls,
-  masters: SyncKeys['masters'],
+  topology: Topology,
   given: Ends,
   context: Context,
-): Promise<SyncKeys> {
+): Promise<{ readonly step: SyncKeys; readonly predecessor?: string | undefined }> {
   const warn = (message: string): void => context.emit(warning(message));
   const empty = emptyDatabase(options.fromDb, given.source.realDatabases, 'the source');
   if (empty !== undefined) warn(empty);
   const { ends, zeroMeans } = await chooseDatabases(options, given, context);
+  const masters = slotHolders(topology).map(refTo);
   const step = { ...(await planStep(options, masters, ends)), ...(zeroMeans && { zeroMeans }) };
-  const { start, saved } = await admitPlanned(step, ends, context);
-  if (start === 'complete') return step;
+  const predecessor = await findPredecessor(step, ends);
+  // Otherwise the copies of a sync on another machine would be refused as foreign keys, with advice to replace them.
+  if (step.until === 'cutover' && !options.dryRun)
+    await refuseLocked(plainPlan('sync', topology.seed, [step], defaultMoveOptions), topology, {
+      ...context,
+      predecessor,
+    });
+  const { start, saved } = await admitPlanned(step, ends, { ...context, predecessor });
+  if (start === 'complete') return { step };
+  if (predecessor !== undefined)
+    context.emit(
+      note('A running sync follows this source. It goes on until the cutover takes over from it.'),
+    );
   for await (const message of warningsOf(step, ends)) warn(message);
   const retry: Retry = (read) => retryUnavailable(context, step.source[0] as Address, read);
   if (step.until === 'caught-up') await checkExpiries(ends, retry);
@@ -76,7 +92,7 @@ export async function planSync(
   }
   if (saved?.usage) warnOfUsage(saved.usage, 'During earlier runs', context.emit);
   if (options.dryRun && step.readsStream) await watchUsage(ends, options.watchMs ?? defaultWatchMs, context);
-  return step;
+  return { step, predecessor };
 }
 
 /**
@@ -248,6 +264,8 @@ async function admitPlanned(step: SyncKeys, ends: Ends, context: Context): Promi
   const { start, saved, libraries } = admission;
   if (libraries.length > 0)
     warn(`On the target, function libraries will be replaced or deleted: ${libraries.join(', ')}.`);
+  // A running sync watches the target, and its writes would look like those of another client.
+  if (context.predecessor !== undefined) return admission;
   // The step inspects the target anyway. Do it here too only for a dry run, a first run, or before asking about
   // --replace-target.
   const isNeeded = dryRun || (step.replaceTarget ? approve !== undefined : saved === undefined);

@@ -12,7 +12,7 @@ import { runPlan } from '../../engine/run-plan.ts';
 import { surveyTarget } from '../../engine/survey-target.ts';
 import { withContext, withStandalone } from '../../engine/with-context.ts';
 import { refuseUnwritable } from '../../plan/obstacles.ts';
-import { defaultMoveOptions, type Plan, plainPlan, refTo } from '../../plan/plan.ts';
+import { defaultMoveOptions, type Plan, plainPlan } from '../../plan/plan.ts';
 import { Checkpoint, releaseCutovers } from '../../sync/checkpoint.ts';
 import { copiedTo } from '../../sync/databases.ts';
 import type { Ends } from '../../sync/ends.ts';
@@ -33,15 +33,16 @@ export function sync(options: SyncOptions & TypedUrls): AsyncGenerator<TribEvent
   return withContext(withStandalone(options, options.standalone), async function* (context) {
     const topology = yield* surveyTarget(context);
     refuseUnwritable(topology, 'syncing');
-    const masters = slotHolders(topology).map(refTo);
-    const sides = { ...options, target: masters.map(({ address }) => address) };
+    const sides = { ...options, target: slotHolders(topology).map(({ address }) => address) };
     const isEndless = (options.until ?? 'stopped') === 'stopped';
     const filledIn = (ends: Ends) => copiedTo(options.toDb, new Checkpoint(options, ends).toReverse);
     const request = { ...sides, scope: await scopeBetween(sides, context, { isEndless, filledIn }) };
-    const step = await withEnds(request, context, (ends) => planSync(options, masters, ends, context));
+    const { step, predecessor } = await withEnds(request, context, (ends) =>
+      planSync(options, topology, ends, context),
+    );
     const moving = { ...defaultMoveOptions, replace: true, keysPerSecond: options.keysPerSecond };
     const plan = plainPlan('sync', topology.seed, [step], moving);
-    yield* runWithResultLast(plan, topology, context);
+    yield* runWithResultLast(plan, topology, { ...context, predecessor });
   });
 }
 
