@@ -16,6 +16,8 @@ export interface Room {
 
 /** MEMORY USAGE leaves out the tables of keys, and clients need room too. */
 const usableShare = 0.7;
+/** The buffers of connections, trib's own too, can take this much at any moment, so it is no room for keys. */
+const reserveBytes = 2 ** 20;
 
 /**
  * Scales the weights so that all masters fill the same share of their limits. A master without a limit counts as
@@ -47,10 +49,12 @@ export function withinRoom(
     [...slots].reduce((sum, slot) => sum + loadOf(loads, slot), 0);
   const left = new SlotSet(transfers.flatMap(({ slots }) => slots));
   const total = bytesOf(left);
-  const freeOf = ({ id }: ClusterNode): number => {
+  const freeBeside = (reserve: number, { id }: ClusterNode): number => {
     const { limitBytes = 0, usedBytes = 0 } = memory.get(id) ?? {};
-    return Math.max(0, Math.min(limitBytes - usedBytes, 2 * total));
+    return Math.max(0, Math.min(limitBytes - usedBytes - reserve, 2 * total));
   };
+  const keepsReserve = takers.reduce((sum, node) => sum + freeBeside(reserveBytes, node), 0) >= total;
+  const freeOf = (node: ClusterNode): number => freeBeside(keepsReserve ? reserveBytes : 0, node);
   const allFree = takers.reduce((sum, node) => sum + freeOf(node), 0);
   const source = transfers[0]?.source;
   const fits = transfers.every(({ target, slots }) => bytesOf(slots) <= freeOf(target) * usableShare);
