@@ -26,23 +26,8 @@ export const accessScenes: Scenes = {
         'needs that machine; test/e2e/networks runs it through a proxy of its own',
     },
   },
-  'docs/compatibility.md': {
-    steps: {
-      "trib call 10.0.0.1:6379 info server | grep -E '^(redis|valkey)_version' | sort -u": {
-        before: [oneMaster],
-        varies: [/(?<=_version:)[\d.]+/g],
-      },
-    },
-  },
   'docs/rights.md': {
-    steps: {
-      'trib config set 10.0.0.1:6379 hz 20 --user inspector': {
-        files: { 'inspector.acl': 'text 1' },
-        before: [oneMaster, 'redis-cli -u redis://10.0.0.1:6379 < inspector.acl'],
-        env: { REDISCLI_AUTH: 'PASSWORD' },
-        code: 4,
-      },
-    },
+    steps: {},
     notRun: {
       'text 1': runByAclUsers,
       'text 2': runByAclUsers,

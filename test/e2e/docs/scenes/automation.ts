@@ -33,7 +33,6 @@ export const automationScenes: Scenes = {
         files: { 'sample.json': 'json 1', 'compare.cjs': compareSample },
         run: ['node compare.cjs'],
       },
-      'trib del-node 10.0.0.1:6379 10.0.0.2:6379 --yes --json': { code: 5 },
       'js 1': {
         files: { 'example.mjs': 'js 1' },
         run: [

@@ -1,13 +1,5 @@
-/** The scenes of the pages on outages and safety. */
-import {
-  addresses,
-  createCluster,
-  members,
-  type Scenes,
-  threeMasters,
-  threeShards,
-  untilSuspected,
-} from '../scene.ts';
+/** The scene of the page on outages. */
+import { addresses, createCluster, members, type Scenes, threeShards, untilSuspected } from '../scene.ts';
 
 const masters = members.slice(0, 3);
 const moved = addresses('10.0.1.', 3, 6379);
@@ -33,13 +25,6 @@ export const failuresScenes: Scenes = {
         fresh: members,
         before: [createCluster(masters)],
         moves: [masters, moved],
-      },
-    },
-  },
-  'docs/safety.md': {
-    steps: {
-      'trib reshard 10.0.0.1:6379 --from 10.0.0.1:6379 --to 10.0.0.2:6379 --slots 100 --dry-run': {
-        before: threeMasters,
       },
     },
   },

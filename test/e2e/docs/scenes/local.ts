@@ -32,6 +32,12 @@ export const localScenes: Scenes = {
       'docker build --tag REGISTRY/trib .':
         'needs Docker; test/e2e/packaging/dockerfile.servers.test.ts runs its instructions',
       'yaml 2': 'is for GitHub',
+    },
+  },
+
+  'docs/reference/image.md': {
+    steps: {},
+    notRun: {
       'text 1': 'has placeholders; test/e2e/packaging/mapped-ports.servers.test.ts sends the command',
     },
   },
