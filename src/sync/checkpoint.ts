@@ -99,9 +99,13 @@ function schemaOfProgress() {
     /** At the end of the run: of the target, or after a cutover of the source. */
     writes: v.optional(list(writeCount)),
     cutover: v.optional(v.picklist(['begun', 'done'])),
-    /** Files of earlier versions lack the rest. This is the run that follows, unless it was killed. */
+    /** Files of earlier versions lack the rest. This is the run that follows or is going to, unless it was killed. */
     follower: v.optional(
-      v.object({ jobId: v.pipe(v.string(), v.regex(/^[0-9a-f]{16}$/)), functions: v.boolean() }),
+      v.object({
+        jobId: v.pipe(v.string(), v.regex(/^[0-9a-f]{16}$/)),
+        functions: v.boolean(),
+        hasCopied: v.boolean(),
+      }),
     ),
     ledger: v.optional(
       v.object({

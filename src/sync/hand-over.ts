@@ -123,6 +123,6 @@ export async function askToHandOver(
 function notCaughtUp(): TribError {
   return new TribError('timeout', 'The running sync has not caught up, so it goes on following.', {
     unchanged: true,
-    hint: 'Continue it if it is paused. Run the command again when it shows a small lag.',
+    hint: 'Continue it if it is paused, and wait until it shows a small lag.',
   });
 }

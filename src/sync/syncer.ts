@@ -78,6 +78,7 @@ export class Syncer {
   #syncedMs = never;
   #deleted = 0;
   #isFollowing = false;
+  #hasEnded = false;
   /** Ignores the pace, while the clients of the source wait. */
   isUrgent = false;
   /** Called with the keys that a round has copied because they had changed. */
@@ -217,7 +218,7 @@ export class Syncer {
     return (await this.#copies?.withRaces(error)) ?? error;
   }
 
-  /** Lets a cutover find this run in the checkpoint. */
+  /** Records that the first copy is complete, so that a cutover may take over. */
   saveFollowing(): void {
     this.#isFollowing = true;
     this.#save();
@@ -225,7 +226,7 @@ export class Syncer {
 
   /** Call this after the last round. */
   async saveEnd(): Promise<void> {
-    this.#isFollowing = false;
+    this.#hasEnded = true;
     if (this.#copies === undefined) return;
     if (this.#cutover === 'done') this.#save(await countWrites(this.ends.source));
     // After a cutover that ran out of time, a round may still write.
@@ -387,6 +388,8 @@ export class Syncer {
     if (this.#copies === undefined) return;
     const { ledger, edited, lost } = this.#copies;
     const kept = this.#saved?.zeroMeans === 'all' ? 'all' : undefined;
+    const { functions } = this.#step;
+    const follower = { jobId: this.#context.jobId, functions, hasCopied: this.#isFollowing };
     this.#trySaving(() => {
       this.#checkpoint.save({
         feeds: this.#feeds?.states ?? [],
@@ -398,9 +401,7 @@ export class Syncer {
         },
         usage: this.usage?.saved,
         cutover: this.#cutover,
-        follower: this.#isFollowing
-          ? { jobId: this.#context.jobId, functions: this.#step.functions }
-          : undefined,
+        follower: this.#step.until === 'stopped' && !this.#hasEnded ? follower : undefined,
         writes,
         ledger: ledger.state,
         edits: edited.counts,

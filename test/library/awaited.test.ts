@@ -81,6 +81,12 @@ it('rejects if a change is not ok, although its loop does not throw', () =>
     expect(String(error)).toMatch(/3 nodes have refused.*READONLY/s);
   }));
 
+it('resolves a read of a key, to which the other masters reply MOVED', () =>
+  withScene(async ({ seeds }) => {
+    const { ok, changed, replies } = await trib.call({ seeds, command: ['GET', 'a'], only: 'masters' });
+    expect([ok, changed, replies.filter((reply) => reply.ok).length]).toEqual([false, false, 1]);
+  }));
+
 it('ends a following sync by its signal', () =>
   withScene(async ({ seeds, source }) => {
     await source.client.call('SET', 'new', '1');

@@ -66,6 +66,7 @@ it.each([
     await expectDone(...words, '--dry-run', '--plan', file);
     expect(JSON.parse(readFileSync(file, 'utf8')).steps).toEqual([]);
     expect(JSON.parse(await expectDone('apply', file, '--json'))).toMatchObject({ ok: true, changed: false });
+    expect(await expectDone('apply', file)).toContain('The plan has no steps');
   }),
 );
 

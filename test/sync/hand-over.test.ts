@@ -33,7 +33,8 @@ async function follow(scene: AnyScene, ...flags: string[]) {
 
 function followerIn({ dir }: AnyScene): string | undefined {
   const name = readdirSync(dir).find((file) => file.endsWith('.json'));
-  return name && JSON.parse(readFileSync(join(dir, name), 'utf8')).follower?.jobId;
+  const follower = name && JSON.parse(readFileSync(join(dir, name), 'utf8')).follower;
+  return follower?.hasCopied ? follower.jobId : undefined;
 }
 
 async function expectFollowing(scene: AnyScene, value: string): Promise<void> {
@@ -99,6 +100,18 @@ it('leaves the first following after a dry run, a declined question and a refusa
   await expect(scene.sync()).rejects.toThrow('Another trib process (sync');
   await expectFollowing(scene, 'afterwards');
   expect(first.hasEnded).toBe(false);
+});
+
+it('refuses a cutover during the first copy, also with other patterns', async () => {
+  await using scene = await fromServer(bundled);
+  await scene.fill(50);
+  const first = startTrib(lineOf(scene, '--match', 'key:*', '--rate', '1'));
+  await until(() => readdirSync(scene.dir).some((file) => file.endsWith('.json')), 'the first write');
+  await expect(scene.sync(cutover)).rejects.toThrow('another selection: all keys that match key:*');
+  await expect(scene.sync({ ...cutover, match: ['key:*'] })).rejects.toThrow('Another trib process (sync');
+  expect([followerIn(scene), first.hasEnded]).toEqual([undefined, false]);
+  first.signal('SIGKILL');
+  await first.ended;
 });
 
 it('does not take over from another source or state folder, and says where it can', async () => {

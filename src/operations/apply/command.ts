@@ -171,7 +171,7 @@ export async function applyPlan(
   const means = restartMeansOf({ exec: undefined, 'restart-timeout': undefined, ...flags });
   await refuseOtherCluster([{ address: plan.seed }, ...nodesInPlan(plan)], nameOfFile(file), session);
   const runner = new Runner(session, {
-    output: await outputOf(plan),
+    output: await outputOf(plan, recoversAll),
     // The journal of a move stands for its plan, but is none.
     planOrigin: file.endsWith('.evidence') ? undefined : { file, plan },
     flags,

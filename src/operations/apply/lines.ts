@@ -27,11 +27,21 @@ const outputs: Record<PlanOperation, () => Promise<{ output: Output }>> = {
   topology: () => import('../topology/lines.ts'),
 };
 
-export async function outputOf(whole: Plan): Promise<Output> {
-  // Their lines depend only on the steps of the plan, and need one.
-  const hasOwnLines = ['restart', 'delete-keys', 'config-set', 'acl-sync'].includes(whole.operation);
-  const isEmpty = whole.steps.length === 0;
-  const { output } = await outputs[hasOwnLines && isEmpty ? 'topology' : whole.operation]();
-  if (hasOwnLines && !isEmpty) return output;
+const noSteps = 'The plan has no steps, so there is nothing to do.';
+
+/** `isResumed`: a plan without steps then stands for a journal, whose keys are checked. */
+export async function outputOf(whole: Plan, isResumed: boolean): Promise<Output> {
+  const { output } = await outputs[whole.operation]();
+  // The words of its operation would describe the cluster of the time when the plan was made.
+  if (whole.steps.length === 0 && !isResumed)
+    return {
+      countsMoves: output.countsMoves ?? false,
+      pipe: { planned: ({ steps }) => (steps.length === 0 ? [noSteps] : undefined) },
+      terminal: {
+        preview: ({ steps }) => ({ heading: steps.length === 0 ? noSteps : 'Run the plan', steps: 'always' }),
+      },
+    };
+  // Their lines depend only on the steps of the plan.
+  if (['restart', 'delete-keys', 'config-set', 'acl-sync'].includes(whole.operation)) return output;
   return { ...(whole.operation === 'scale' && output), ...outputOfRest(output, whole) };
 }

@@ -87,8 +87,13 @@ export function call(options: CallOptions): AsyncGenerator<TribEvent, void> {
     await within(clock, orderedMs, all);
     inOrder = false;
     show();
-    const changed = !options.dryRun && wanted.length > 0 && !isReport(options.command);
-    yield { ...finishedWithoutMoves('call', (await all).every(Boolean), elapsedMs()), changed };
+    const accepted = await all;
+    const ok = accepted.every(Boolean);
+    const mayChange = !options.dryRun && wanted.length > 0 && !isReport(options.command);
+    // A read of a key gets MOVED from the other masters, which is no refused change.
+    const answering = wanted.filter((_, index) => accepted[index]);
+    const changed = mayChange && (ok || !(await isHarmless(pool, answering, options.command)));
+    yield { ...finishedWithoutMoves('call', ok, elapsedMs()), changed };
   });
 }
 

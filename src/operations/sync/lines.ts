@@ -30,7 +30,7 @@ export const output: Output = {
     stopping: 'Stopping the sync.\nPress Ctrl-C again to exit at once.',
     stopped: 'Stopped. If a cutover has locked the source, --release unlocks it.',
     repeat: {
-      whatIsLeft: 'The target no longer follows the source.',
+      whatIsLeft: 'This command has stopped, and copies no further changes.',
       how: ({ steps }) =>
         stepsOf(steps, 'sync-keys').some(({ replaceTarget }) => replaceTarget)
           ? 'To continue, run the same command again. Leave out --replace-target, or it gives up what others write until then.'

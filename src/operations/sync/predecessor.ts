@@ -16,16 +16,18 @@ type Normal = Ends['scope']['selection'];
 export async function findPredecessor(step: SyncKeys, ends: Ends): Promise<string | undefined> {
   if (step.until !== 'cutover') return undefined;
   let predecessor: string | undefined;
-  for (const { jobId, functions, scope } of new Checkpoint(step, ends).followers) {
+  for (const { jobId, functions, hasCopied, scope } of new Checkpoint(step, ends).followers) {
     if (!mayShareKeys(scope.selection, ends.scope.selection)) continue;
     const isRunning = await runsOn(ends.target, jobId);
     const isSame = ends.scope.isSameAs(scope.selection) && functions === step.functions;
+    // During its first copy, the lock refuses the same selection.
+    if (isSame && !hasCopied) continue;
     if (isSame && !step.startOver && isRunning !== false) predecessor = jobId;
     else if (isRunning && isSame)
       throw refusal('A running sync follows this source.', 'To take over from it, leave out --start-over.');
     else if (isRunning)
       throw refusal(
-        `A running sync follows this source with another selection: ${scope.describe()}, ${functions ? 'with' : 'without'} functions.`,
+        `A running sync follows this source with another selection: all ${scope.describe()}, ${functions ? 'with' : 'without'} functions.`,
         'To take over from it, add --cutover to its own line. Otherwise stop it first.',
       );
   }

@@ -110,8 +110,8 @@ describe('a mistyped command or flag', () => {
   });
 
   it('gets no suggestion if nothing is similar, and values are never printed', async () => {
-    const { stderr } = await trib(['check', '--passwort=geheim']);
-    expect(stderr).toContain('Unknown flag: --passwort\nSee: trib check --help\n');
+    const { stderr } = await trib(['check', '--kennwort=geheim']);
+    expect(stderr).toContain('Unknown flag: --kennwort\nSee: trib check --help\n');
     expect(stderr).not.toContain('geheim');
     expect((await trib(['frobnicate'])).stderr).toBe('Unknown command "frobnicate".\nSee: trib --help\n');
   });

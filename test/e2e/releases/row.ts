@@ -38,7 +38,7 @@ const driftMs = 5000;
 export async function runRow(site: Site, row: Row, keys: Keys): Promise<Keys> {
   const runIds = await runIdsOf(site.ports);
   await site.connect(row.withoutConsumers !== true);
-  // Redis 6 itself can be down for a moment at any CLUSTER FAILOVER: see docs/compatibility.md.
+  // Redis 6 itself can be down for a moment at any CLUSTER FAILOVER: see docs/reference/server-bugs.md.
   const mayBeDown = isRedis6(site.engine) && ['failover', 'replace-node', 'restart'].includes(commandOf(row));
   for (const application of site.applications.values()) application.outlastsClusterDown = mayBeDown;
   await site.leaveExpiredKeys();

@@ -1,4 +1,4 @@
-/** Restores backups of each server to clusters of all others. docs/backups.md lists the results. */
+/** Restores backups of each server to clusters of all others. docs/reference/data-types.md lists the results. */
 
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
