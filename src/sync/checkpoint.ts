@@ -313,6 +313,14 @@ export class Checkpoint {
     return this.dir !== undefined && existsSync(join(this.dir, `${id}.lost`));
   }
 
+  /** True if a later run has saved its progress in the place of this one's. */
+  get isSuperseded(): boolean {
+    if (this.dir === undefined || this.#text === '') return false;
+    const text = unlessSystemError(() => readFileSync(join(this.dir as string, this.#name), 'utf8'));
+    const saved = text === undefined ? undefined : tryParseJson(text, v.object({ startedMs: v.number() }));
+    return saved !== undefined && saved.startedMs !== this.#startedMs;
+  }
+
   /** Throws the system's error. */
   save({ zeroMeans, ...progress }: Progress & Pick<StoredProgress, 'libraries'>): void {
     if (this.dir === undefined) return;

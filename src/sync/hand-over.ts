@@ -117,7 +117,7 @@ export async function askToHandOver(
   } finally {
     for (const file of [asked, granted]) unlessSystemError(() => rmSync(file));
   }
-  context.emit(note('The other sync has ended, and this one takes over.'));
+  context.emit(note('This sync takes over from the other one.'));
 }
 
 function notCaughtUp(): TribError {

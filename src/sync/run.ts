@@ -14,6 +14,7 @@ import { audit, countDifference } from './audit.ts';
 import type { Bridge } from './bridge.ts';
 import { cutOver, giveUp } from './cutover.ts';
 import { checkExpiries } from './cutover-checks.ts';
+import { Fence } from './fence.ts';
 import { HandOver } from './hand-over.ts';
 import type { Inspection } from './inspect.ts';
 import { SourceLock } from './lock.ts';
@@ -68,6 +69,9 @@ export class Sync {
   async run(): Promise<'done'> {
     const { clock, emit } = this.#context;
     const syncer = this.#syncer;
+    const { directory } = this.#context.pool;
+    const fence = new Fence(this.#inspection.checkpoint, clock);
+    directory.gate = fence;
     const reporting = clock.every(reportEveryMs, () => this.#report());
     try {
       const writes = this.#step.readsStream ? undefined : await countWrites(syncer.ends.source);
@@ -91,13 +95,17 @@ export class Sync {
       });
       return 'done';
     } catch (error) {
-      throw await syncer.withRaces(error);
+      throw fence.expiry ?? (await syncer.withRaces(error));
     } finally {
       reporting.cancel();
       this.#ended.abort();
       syncer.close();
       if (syncer.usage !== undefined) emit({ type: 'usage-seen', ...syncer.usage.report });
-      await Promise.all([syncer.saveEnd().finally(() => this.#handOver?.close()), this.#reportEnd()]);
+      const saving = syncer.saveEnd().finally(() => {
+        directory.gate = undefined;
+        this.#handOver?.close();
+      });
+      await Promise.all([saving, this.#reportEnd()]);
     }
   }
 

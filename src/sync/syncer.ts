@@ -385,7 +385,8 @@ export class Syncer {
 
   #save(writes?: readonly WriteCount[]): void {
     const slotsTo = (what: 'copy' | 'sweep') => this.#rescans.flatMap((rescan) => rescan[what].ranges());
-    if (this.#copies === undefined) return;
+    // After the fence has stopped this run, the files belong to another.
+    if (this.#copies === undefined || this.#context.pool.directory.gate?.expiry !== undefined) return;
     const { ledger, edited, lost } = this.#copies;
     const kept = this.#saved?.zeroMeans === 'all' ? 'all' : undefined;
     const { functions } = this.#step;

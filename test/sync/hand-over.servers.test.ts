@@ -1,8 +1,10 @@
 /** A cutover from a second process or terminal, on real servers. */
+import { readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished } from 'vitest';
 import { RawConnection } from '../helpers/clients/raw-connection.ts';
-import { trib } from '../helpers/programs/run.ts';
+import { expectFailure, trib } from '../helpers/programs/run.ts';
 import { startTrib } from '../helpers/programs/running-program.ts';
 import { openTerminal } from '../helpers/programs/terminal.ts';
 import { needs } from '../helpers/servers/engines.ts';
@@ -97,4 +99,26 @@ describe('a cutover beside a sync that follows', needs('redis-server'), () => {
       await Promise.all([first.close(), second.close()]);
     }
   }, 120_000);
+});
+
+it('A sync that wakes after a cutover writes nothing more', needs('redis-server'), async () => {
+  await using scene = await fromCluster(['redis-server', 'redis-server'], { masters: 1 }, { masters: 1 });
+  await scene.fill(10);
+  const line = ['sync', ...scene.words, '--yes', '--state-dir', scene.dir];
+  const first = startTrib(line);
+  onTestFinished(() => first.signal('SIGKILL'));
+  const state = (): string =>
+    readdirSync(scene.dir)
+      .filter((name) => name.endsWith('.json'))
+      .map((name) => readFileSync(join(scene.dir, name), 'utf8'))
+      .join();
+  await until(() => state().includes('"hasCopied":true'), 'the first copy');
+  first.signal('SIGSTOP');
+  await scene.from.call('SET', 'late', 'of the source');
+  expect(await trib([...line, '--cutover'])).toMatchObject({ code: 0 });
+  await scene.to.call('SET', 'late', 'of the application');
+  const saved = state();
+  first.signal('SIGCONT');
+  expectFailure(await first.ended, 5, 'Another sync has taken over while this one was suspended');
+  expect([String(await scene.to.call('GET', 'late')), state()]).toEqual(['of the application', saved]);
 });
