@@ -22,6 +22,7 @@ export class ResultCollector<Found> {
   readonly #kept: ShownEvent[] = [];
   readonly #warnings: string[] = [];
   #firstRefusal: string | undefined;
+  #acceptances = 0;
   #topology: Topology | undefined;
   #finished: Finished | undefined;
 
@@ -38,6 +39,7 @@ export class ResultCollector<Found> {
     if (shown.type === 'note' && shown.severity === 'warning') this.#warnings.push(shown.message);
     if (event.type === 'replied' && !event.ok)
       this.#firstRefusal ??= `${formatAddress(event.node)}: ${String(event.reply)}`;
+    if (event.type === 'replied' && event.ok) this.#acceptances++;
     if ('topology' in event) this.#topology = event.topology;
     if (event.type === 'finished') this.#finished = event;
     return shown;
@@ -63,9 +65,12 @@ export class ResultCollector<Found> {
     const { size } = observed.keyNames;
     const keys = size > 0 ? `${counted(size, 'key')} could not be written.` : undefined;
     const detail = this.#firstRefusal ?? keys ?? this.#warnings.at(-1) ?? [];
+    const isPartCall = this.#finished?.operation === 'call' && this.#acceptances > 0;
+    const executed = counted(this.#acceptances, 'node has', 'nodes have');
     return new TribError('failed', joinText([message, detail].flat()), {
       reason: reasonOfShortfall(observed),
-      hint,
+      // A command such as INCR must not run twice.
+      hint: isPartCall ? `${executed} executed the command, and would do so again if you repeat it.` : hint,
     });
   }
 

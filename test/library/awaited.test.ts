@@ -85,6 +85,13 @@ it('resolves a read of a key, to which the other masters reply MOVED', () =>
   withScene(async ({ seeds }) => {
     const { ok, changed, replies } = await trib.call({ seeds, command: ['GET', 'a'], only: 'masters' });
     expect([ok, changed, replies.filter((reply) => reply.ok).length]).toEqual([false, false, 1]);
+    await expect(trib.call({ seeds, command: ['INCR', 'a'], only: 'masters' })).rejects.toMatchObject({
+      hint: '1 node has executed the command, and would do so again if you repeat it.',
+    });
+    expect(await trib.call({ seeds, command: ['HGETALL', 'a'] })).toMatchObject({
+      ok: false,
+      changed: false,
+    });
   }));
 
 it('ends a following sync by its signal', () =>

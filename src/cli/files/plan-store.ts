@@ -1,6 +1,6 @@
 /** Writes plans to disk atomically; never overwrites other files. */
 
-import { readdirSync, realpathSync, rmSync } from 'node:fs';
+import { readdirSync, readlinkSync, realpathSync, rmSync } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { basename, dirname, join, resolve } from 'node:path';
 import { ifThrown } from '../../client/command.ts';
@@ -21,8 +21,7 @@ import { readNamedFile } from './named-file.ts';
 export async function writePlan(file: string, plan: Plan): Promise<string> {
   await refuseOtherFile(file);
   try {
-    // A link stays, so that its target does not keep an earlier plan.
-    writeWhole(unlessSystemError(() => realpathSync(file)) ?? file, serialisePlan(plan));
+    writeWhole(targetOf(file), serialisePlan(plan));
   } catch (error) {
     throw new TribError('failed', `Cannot write the plan to ${foreign(file)}: ${foreign(reasonOf(error))}.`, {
       unchanged: true,
@@ -48,6 +47,12 @@ export function emptyPlan(operation: Finished['operation'], { host, port }: Addr
     default:
       return hasTraits(operation) ? plainPlan(operation, plan.seed, []) : plan;
   }
+}
+
+/** Follows a link, also to a file that does not exist yet. If the link were replaced, its target would keep an earlier plan. */
+function targetOf(file: string): string {
+  const dangling = () => resolve(realpathSync(dirname(file)), readlinkSync(file));
+  return unlessSystemError(() => realpathSync(file)) ?? unlessSystemError(dangling) ?? file;
 }
 
 /** Throws the system error and leaves no partial file. */

@@ -67,6 +67,7 @@ export function call(options: CallOptions): AsyncGenerator<TribEvent, void> {
         changed: false,
       };
     const replies = new Map<number, Replied>();
+    const answering: Callee[] = [];
     let shown = 0;
     let inOrder = true;
     const show = (): void => {
@@ -78,7 +79,7 @@ export function call(options: CallOptions): AsyncGenerator<TribEvent, void> {
       }
     };
     const asking = wanted.map(async (node, index) => {
-      const reply = await ask(pool, node, options);
+      const reply = await ask(pool, node, options, () => answering.push(node));
       replies.set(index, reply);
       show();
       return reply.ok;
@@ -87,11 +88,9 @@ export function call(options: CallOptions): AsyncGenerator<TribEvent, void> {
     await within(clock, orderedMs, all);
     inOrder = false;
     show();
-    const accepted = await all;
-    const ok = accepted.every(Boolean);
+    const ok = (await all).every(Boolean);
     const mayChange = !options.dryRun && wanted.length > 0 && !isReport(options.command);
     // A read of a key gets MOVED from the other masters, which is no refused change.
-    const answering = wanted.filter((_, index) => accepted[index]);
     const changed = mayChange && (ok || !(await isHarmless(pool, answering, options.command)));
     yield { ...finishedWithoutMoves('call', ok, elapsedMs()), changed };
   });
@@ -147,6 +146,7 @@ async function ask(
   pool: ClientPool,
   callee: Callee,
   { command, database = 0, timeoutMs }: CallOptions,
+  onAnswer: () => void,
 ): Promise<Replied> {
   const { address } = callee;
   if (!hasAddress(callee)) return failed(address, 'Its address is unknown.');
@@ -169,6 +169,7 @@ async function ask(
       /^(script|function),kill$/i.test(command.join())
     )
       reply = await send(pool.whoeverIsAt(address));
+    onAnswer();
     return { type: 'replied', node: address, ok: !(reply instanceof ReplyError), reply: plain(reply) };
   } catch (error) {
     if (error instanceof OverLimit)
