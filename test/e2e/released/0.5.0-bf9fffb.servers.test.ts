@@ -20,8 +20,11 @@ async function startStopped(name: 'durable' | 'lost' | 'open' | 'unsaved') {
   return {
     copy,
     apply: (file: string) => output(['apply', join(copyOf('0.5.0-bf9fffb/plans'), file), '--yes'], env),
-    async expectResumed(format: 'json' | 'events') {
-      await expectFields(`resume.${format}`, await output([...resume, `--${format}`], env));
+    async expectResumed(format: 'json' | 'events', hasRestarted = true) {
+      const printed = await output([...resume, `--${format}`], env);
+      // The recorded documents have the notes about a restart.
+      if (hasRestarted) await expectFields(`resume.${format}`, printed);
+      else expect(JSON.parse(printed)).toSatisfy(({ ok, notes }) => ok === true && notes === undefined);
       expect(await ask(1, 'CLUSTER', 'NODES')).toMatch(/myself.* connected 0-3999 /);
       await expectMovedKeys();
       expect(existsSync(moves)).toBe(false);
@@ -51,7 +54,7 @@ it('resume tells of the keys that a move without copies has lost', async () => {
 it('resume finishes a move of which only trib was killed', async () => {
   const { copy, expectResumed } = await startStopped('open');
   await hideRestart(copy);
-  await expectResumed('json');
+  await expectResumed('json', false);
 });
 
 it('resume finishes it after a restart too; a plan with noSave then removes a node without BGSAVE', async () => {
