@@ -5,7 +5,8 @@ import { expect } from 'vitest';
 
 const allowedGrowth = 1.1;
 
-const cellsOf = (line = ''): string[] => line.trim().split(/ {2,}/);
+/** A figure that fills its column has only one space before it. */
+const cellsOf = (line = ''): string[] => line.trim().split(/ {2,}|(?<=\d) (?=\d)/);
 
 /** Returns the rows in which a figure has grown by more than a tenth, and those that the record lacks. */
 export function rowsOverBudget(table: string, recorded: string): string[] {
