@@ -1,4 +1,6 @@
 /** What a sync says about writes that a cluster would refuse. */
+// BullMQ requires ioredis at its first use, which fails inside a simulation unless it is loaded already.
+import 'ioredis';
 import { Queue, Worker } from 'bullmq';
 import { expect, it } from 'vitest';
 import { rendered } from '../../src/core/render.ts';
