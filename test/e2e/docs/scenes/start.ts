@@ -31,7 +31,7 @@ const tutorialScene: Scene = {
 
 const installing = {
   'npm ci && npm pack': 'installs packages, which needs the network',
-  'npm install --global ./trib-1.0.0.tgz': 'changes this machine, and needs the network',
+  'npm install --global ./trib-2.0.0.tgz': 'changes this machine, and needs the network',
 };
 const longRun = 'npm run test:long -- installs runs it';
 
@@ -56,7 +56,7 @@ export const startScenes: Scenes = {
     steps: {},
     notRun: {
       ...installing,
-      'npm install --save-dev ../trib/trib-1.0.0.tgz': 'needs the network',
+      'npm install --save-dev ../trib/trib-2.0.0.tgz': 'needs the network',
       'npm install --global "$(npm pack --silent --allow-git=all git+URL)"': longRun,
       'npm install --save-dev --allow-git=root git+URL': longRun,
     },
