@@ -175,8 +175,8 @@ async function howToConvert(parts: readonly string[]): Promise<Text> {
 const slotDeletion = /\r\n(?:TRIMSLOTS|CLUSTER\r\n\$9\r\nFLUSHSLOT)\r\n/i;
 
 /**
- * Redis logs TRIMSLOTS after an atomic migration, and Valkey logs CLUSTER FLUSHSLOT. Outside cluster mode they fail, and
- * the keys of these slots return.
+ * True if the file has a command that deletes whole slots: TRIMSLOTS of Redis, or CLUSTER FLUSHSLOT of Valkey. Servers
+ * log them after an atomic migration. They fail outside cluster mode, so the keys of these slots would return.
  */
 async function deletesSlots(part: string): Promise<boolean> {
   let text = '';

@@ -1,4 +1,4 @@
-/** Collects the pairs of files that cannot be restored together, and words their refusal. Pure. */
+/** Collects the pairs of files that cannot be restored together, and builds the error that names them. Pure. */
 
 import { basename } from 'node:path';
 import { joinText } from '../core/advice.ts';
@@ -12,20 +12,23 @@ interface Dated extends Origin {
 }
 
 export class Clashes {
-  /** The evidence for each pair, under both of its paths. */
+  /** The evidence for each pair, stored under each of its two paths. */
   readonly #pairs = new Map<string, Map<string, string>>();
 
   has(file: string, other: string): boolean {
     return this.#pairs.get(file)?.has(other) === true;
   }
 
-  /** `evidence` completes "A and B". It replaces earlier evidence. */
+  /** Records a clash, or replaces its evidence. `evidence` completes a sentence that begins with "A and B". */
   add(file: string, other: string, evidence: string): void {
     this.#pairs.getOrInsert(file, new Map()).set(other, evidence);
     this.#pairs.getOrInsert(other, new Map()).set(file, evidence);
   }
 
-  /** Throws a TribError ("unsafe") if there is a pair. Each older file is named once, with the newest of its partners. */
+  /**
+   * Throws a TribError ("unsafe") if any files clash. It names each older file once, together with the newest
+   * file that it clashes with.
+   */
   refuse(files: readonly Dated[]): void {
     const byAge = files.toSorted(compareAge);
     const sentences = byAge.flatMap((older, at) => {

@@ -60,10 +60,10 @@ export class KeyChecksums {
 /** Most names fit into this buffer, which saves creating one for each. */
 const shortName = Buffer.alloc(256);
 
-/** Returns the 53 bits that a number holds exactly, because a BigInt is many times slower. */
+/** Returns 53 bits of the name's CRC-64. A number holds that many exactly, and a BigInt is many times slower. */
 function checksumOf({ db, key }: KeyName): number {
   const bytes = key.length + 4 <= shortName.length ? shortName : Buffer.allocUnsafe(key.length + 4);
-  // The CRC ignores leading zeros, so the first byte must not be one for database 0.
+  // Invert the database number, because the CRC ignores leading zero bytes.
   const end = bytes.writeInt32LE(~db) + bytes.latin1Write(key, 4);
   const { high, low } = new Crc64().update(bytes, 0, end);
   return (high >>> 11) * 2 ** 32 + low;

@@ -19,7 +19,10 @@ const maxGapMs = 3_600_000;
 const slowestBytesPerMs = 1000;
 /** Enough to find a real repetition among chance matches of checksums. */
 const maxSuspects = 100;
-/** The suspects may all be in one pair of large files, so the first keys of each file are looked for too. */
+/**
+ * How many of the first keys of each file are searched for in the other files. The repeated checksums alone may all
+ * come from one pair of large files, which would hide the other pairs.
+ */
 const samplesOfFile = 100;
 
 interface Seen extends ListedFile, Origin {
@@ -29,7 +32,7 @@ interface Seen extends ListedFile, Origin {
 export class OneSet {
   /** Undefined if the slots of the files already rule out a key in two of them. */
   readonly #keys: KeyChecksums | undefined;
-  /** For files of cluster nodes whose slots are unknown: those with a key of each slot. */
+  /** For each slot, the files that have a key in it. Covers only files of cluster nodes whose slots are unknown. */
   readonly #holders = new Map<number, Set<string>>();
   /** The IDs of the first keys of each file. */
   readonly #samples = new Map<ListedFile, string[]>();

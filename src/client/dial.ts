@@ -26,8 +26,8 @@ export interface DialOptions {
 }
 
 /**
- * Throws a ConnectionLost if the node does not accept the connection in time, or, with TLS, a TribError ("auth") if
- * one side rejects the certificate of the other. Throws a LocalFailure.
+ * Connects to a node. Throws a ConnectionLost if the node does not accept the connection in time, a TribError ("auth")
+ * if one side rejects the TLS certificate of the other, or a LocalFailure.
  */
 export async function dial(address: Address, clock: Clock, options: DialOptions): Promise<Socket> {
   const { tls } = options;
@@ -130,9 +130,9 @@ export function dialProxy(proxy: Address, clock: Clock, { connectTimeoutMs }: Di
 }
 
 /**
- * Connects to the first address of a name that answers in time. Node.js gives up on each address but the last
- * after a fraction of a second, so such an address is dialled again beside the next ones. A longer limit in
- * Node.js would let one dead address use up the time of all.
+ * Connects to whichever address of a host name answers first. Node.js gives up on each address but the last after a
+ * fraction of a second, so trib dials such an address again, in parallel with the next ones. Raising the limit of
+ * Node.js instead would let one dead address use up the whole timeout.
  */
 function openTcp(address: Address, clock: Clock, timeoutMs: number, signal?: AbortSignal): Promise<Socket> {
   if (isIP(address.host) !== 0) return openSocket(address, clock, timeoutMs, signal);
@@ -239,7 +239,7 @@ const firewallQuestion: Remedy = {
   text: 'Is the host up, and does its firewall let this machine reach the port?',
 };
 
-/** Asks about a port that closes each connection without a reply. */
+/** The advice for a port that closes each connection without a reply. */
 export const forwardQuestion: Remedy = {
   text: 'Something accepts connections there, and closes them. Is this the client port? If it is forwarded, is the node behind it running?',
 };

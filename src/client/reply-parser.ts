@@ -1,5 +1,5 @@
 /**
- * Parses replies with redis-parser, and refuses those above the limits. It inspects what is incomplete once after each
+ * Parses replies with redis-parser, and refuses those above the limits. It checks the incomplete reply once after each
  * read, so the limits cost nothing per byte.
  */
 

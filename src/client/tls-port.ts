@@ -14,8 +14,8 @@ import { tlsGuess, tlsSettings } from './tls.ts';
 const handshakeMs = 2000;
 
 /**
- * If a connection without TLS has caused the error, tries a handshake. Throws a TribError if the port speaks
- * TLS, or closes that connection too: --tls then cannot help.
+ * Tries a TLS handshake if a plain connection has caused the error. Throws a TribError with better advice if the port
+ * speaks TLS, or if it closes this connection too, in which case --tls cannot help.
  */
 export async function refuseTlsPort(error: TribError, clock: Clock, options: ClientOptions): Promise<void> {
   const address = options.tls === undefined ? silentPortOf(error) : undefined;

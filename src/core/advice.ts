@@ -9,7 +9,7 @@ export interface Flag {
   readonly value?: string | undefined;
 }
 
-/** It has no connection flags until the command line adds them (cli/access/advised-access.ts). */
+/** A command that trib advises. The command line adds its connection flags later (cli/access/advised-access.ts). */
 export interface AdvisedCommand {
   /** "trib" or "redis-cli"; "sentinel" for a line of a Sentinel's file. Empty for the command that was typed. */
   readonly program: string;
@@ -48,15 +48,18 @@ export interface Remedy {
   readonly nodes?: readonly string[];
   /** The ways to run the typed command again with the flags that `text` names. */
   readonly again?: readonly { readonly command: AdvisedCommand; readonly alternative: boolean }[];
-  /** The form for several nodes, which names none and has every warning of `text`. */
+  /** The variant to show for several nodes at once. It names no node, and keeps every warning of `text`. */
   readonly several?: Pick<Remedy, 'text' | 'command'>;
   /** What a terminal shows in its place. */
   readonly brief?: readonly Remedy[];
-  /** It describes the run or the cluster, and asks for nothing. */
+  /** True if the remedy only describes the run or the cluster, and asks for no action. */
   readonly isState?: true;
-  /** Its command has only flags that the operator has typed, so a --replace there does not undo work. */
+  /**
+   * True if the command has only flags that the operator has typed. A --replace in it then does
+   * not count as undoing work.
+   */
   readonly isAsTyped?: true;
-  /** It says no more than its command, so it is left out after another remedy with that command. */
+  /** True if the text adds nothing to the command. Such a remedy is left out after another with the same command. */
   readonly isPlain?: boolean;
 }
 
@@ -163,7 +166,8 @@ export function linesOfText(text: Text): readonly Line[] {
 /** The inverse of `linesOfText`. Plain words on one line become a string. */
 export function textOfLines(lines: readonly Line[]): Text {
   const [[first = '', ...rest] = [], ...others] = lines;
-  // A stored string is read as the rendered text of an earlier release, so words that would be misread stay wrapped.
+  // A stored string is parsed as the rendered text of an earlier release. So words with a line end or a backquote stay
+  // in `lines`, where they cannot be misread.
   return rest.length + others.length === 0 && !(typeof first === 'string' && /[\n`]/.test(first))
     ? first
     : { lines };

@@ -41,7 +41,7 @@ export function narrow(value: bigint): Int64 | undefined {
   return Number.isSafeInteger(number) ? number : value;
 }
 
-/** Converts a time that was read into a number, which rounds the latest possible time up beyond 64 bits. */
+/** Converts a time back to an int64. As a number, the latest possible time is rounded up to 2^63, so it is clamped. */
 export function timeAsInt64(timeMs: number): bigint {
   return timeMs >= 2 ** 63 ? INT64_MAX : BigInt(timeMs);
 }

@@ -44,8 +44,8 @@ export const limits = {
 } as const;
 
 /**
- * The message is a clause: "a plan has at most 64 MB". It has a code like an error of the system, so the code that
- * reports an unreadable file reports this too.
+ * The error for input above a limit. Its message is a clause: "a plan has at most 64 MB". It has a `code` like a system
+ * error, so whatever reports an unreadable file reports this too.
  */
 export class OverLimit extends Error {
   override readonly name = 'OverLimit';

@@ -48,7 +48,7 @@ function givesUpData(command: AdvisedCommand): boolean {
   return deletingOnServer.includes(name === 'cluster' ? `${name} ${subcommand}` : name);
 }
 
-/** Removes --yes from a command that gives up keys or a shard, or that `isCostly` otherwise, so that the operator is asked. */
+/** Removes --yes from a command that gives up keys or a shard, or if `isCostly` is set, so that the operator is asked. */
 export function withoutCostlyApproval(command: AdvisedCommand, isCostly = false): AdvisedCommand {
   const givesUpShard = command.name === 'drain' || hasFlag(command, '--drain', '--prune', '--remove');
   if (!isCostly && !givesUpShard && !hasFlag(command, ...acceptingLoss)) return command;
@@ -68,7 +68,10 @@ export function advises(remedy: Remedy, ...names: readonly string[]): boolean {
   return commandsOf(remedy).some((command) => names.includes(command.name) && !undoesWork(command));
 }
 
-/** Returns a key for each of its commands. Any check or resume stands for another. */
+/**
+ * Returns a key for each command of the remedy. All `trib check` commands also share one key, and so do
+ * all `trib resume` commands.
+ */
 function aimsOf(remedy: Remedy): string[] {
   return [
     ...['check', 'resume'].filter((name) => advises(remedy, name)),

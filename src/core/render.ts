@@ -1,6 +1,6 @@
 /**
- * Adapts advice to its reader, and turns it into strings. Only here are commands quoted for a shell, and line ends in
- * foreign text escaped. Pure.
+ * Adapts advice to its reader, and turns it into strings. This is the only place that quotes commands for a shell and
+ * escapes line ends in foreign text. Pure.
  */
 
 import {
@@ -68,7 +68,7 @@ export function wordsOfCommand({ program, name, operands, flags }: AdvisedComman
   const hasDash = (word: string): boolean => /^-./.test(word);
   const head = name === '' ? [program] : [program, name];
   const flagWords = flags.flatMap((flag) => (flag.value === undefined ? flag.name : [flag.name, flag.value]));
-  // What follows the address of these belongs to the server.
+  // redis-cli and `trib call` send their last operands to the server, so the flags must come first.
   if (program !== 'trib' || name === 'call') return [...head, ...flagWords, ...operands];
   const safe = operands.map((word, at) =>
     at === 0 && takingPath.includes(name) && hasDash(word) ? `./${word}` : word,

@@ -1,6 +1,7 @@
 /**
- * The risks to data and passwords of which trib only warns, because it can neither know the outcome nor prevent it. Any
- * other such risk needs a flag: see `refusedUnless` and `warningIfAccepted`. docs/safety.md has each sentence once.
+ * Lists the risks to data and passwords that trib only warns of, because it can neither know the outcome nor prevent
+ * it. Any other such risk needs a flag: see `refusedUnless` and `warningIfAccepted`. docs/safety.md must contain
+ * each of these sentences once.
  */
 
 import type { Text } from './advice.ts';
@@ -20,7 +21,7 @@ export const unavoidableRisks = {
   'import-password': 'The source of an import sends the keys itself, so it gets the password of the cluster.',
 } as const;
 
-/** Marks the message of a warning with the reason why it is no refusal. */
+/** Returns the message unchanged. `_risk` documents at the call why trib only warns instead of refusing. */
 export function unavoidable(_risk: keyof typeof unavoidableRisks, message: Text): Text {
   return message;
 }

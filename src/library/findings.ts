@@ -11,7 +11,7 @@ type EventOf<Type extends EventType> = Extract<ShownEvent, { readonly type: Type
 export interface Findings<Found> {
   /** The events to keep. */
   readonly types: readonly EventType[];
-  /** False if a run that is not `ok` has failed, unless it is a dry run. */
+  /** True for an operation that changes nothing. For others, a run that is not `ok` rejects, unless it is a dry run. */
   readonly onlyLooks: boolean;
   of(events: readonly ShownEvent[]): Found;
 }
@@ -24,7 +24,7 @@ function from<Type extends EventType, Found>(
   return { types, onlyLooks, of: (events) => of(events as readonly EventOf<Type>[]) };
 }
 
-/** For an event that every complete run yields. */
+/** Returns the last event. Use it only for a type of event that every complete run yields. */
 function lastOf<Event>(events: readonly Event[]): Event {
   return events.at(-1) as Event;
 }

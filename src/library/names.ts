@@ -47,7 +47,7 @@ export function optionFor(flag: string): string | undefined {
   return name in all.move ? `moveOptions.${name}` : undefined;
 }
 
-/** `shape` has the options of the operation that choose keys. Throws a TribError ("usage"). */
+/** Throws a TribError ("usage") for an unknown or misplaced option. `shape` has the operation's own options. */
 export function checkNames(options: object, shape: object, all: Schemas): void {
   const members = new Map<string, unknown>(Object.entries(membersOf(options)));
   // Parsers of command lines return both spellings, which is harmless as long as they agree.

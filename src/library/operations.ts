@@ -143,7 +143,10 @@ function urlsIn(seeds: unknown): string[] {
 /** Only the command line gives these options. The library refuses them, and its declarations leave them out. */
 type Hook = 'appliesLater' | 'judge' | 'pendingRestarts' | 'printLines' | 'recoversAll' | 'waitsForSeed';
 
-/** Refuses wrong options, and keeps their passwords out of messages. It does not compile for an option without a schema. */
+/**
+ * Wraps an operation so that it refuses wrong options, and keeps their passwords out of messages. A call does not
+ * compile if the operation has an option without a schema.
+ */
 function checked<Options extends OperationOptions, Found = Planned>(
   name: keyof Schemas['operations'],
   operation: Source<Options> & NoInfer<Record<Exclude<keyof Options, KnownOption | Hook>, 'has no schema'>>,

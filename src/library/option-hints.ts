@@ -1,4 +1,4 @@
-/** Words advice for a program. It has options in place of flags, and the library reads no password from the environment. Pure. */
+/** Rewrites advice for programs, which have options in place of flags, and take no password from the environment. Pure. */
 
 import { type Remedy, say } from '../core/advice.ts';
 import { TribError } from '../core/errors.ts';

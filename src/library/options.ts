@@ -47,7 +47,7 @@ export function schemas() {
   const word = v.union([text, number, v.instance(Uint8Array)]);
   const whole = v.pipe(v.number(), v.integer(), v.minValue(0));
   const count = kind('a whole number from 1', v.pipe(whole, v.minValue(1)));
-  // A misread switch can cost keys, as with "true" or "false" from the environment.
+  // Strings such as "false" from the environment are refused, because a misread switch can cost keys.
   const flag = kind('true or false', v.union([v.boolean(), v.picklist([0, ''])]));
   const callback = kind('a function', v.function());
   const object = kind('an object', v.custom(isRecord));

@@ -30,7 +30,10 @@ export class ResultCollector<Found> {
     this.#findings = findings;
   }
 
-  /** Returns the event as a program gets it. A loop may list more keys than memory holds, so those are not kept. */
+  /**
+   * Records the event, and returns it in the form that a program gets. In a loop, listed keys are not kept, because
+   * there may be more than memory holds.
+   */
   saw(event: TribEvent, isIterated: boolean): ShownEvent {
     const shown = shownEvent(event);
     this.#outcome.saw(event);
@@ -50,7 +53,7 @@ export class ResultCollector<Found> {
     const finished = this.#finished;
     if (finished === undefined || finished.outcome === 'interrupted')
       throw this.#completed(new TribError('interrupted', 'The operation was interrupted before its end.'));
-    // Only its last event shows whether the command of a call changes something.
+    // For `call`, only the last event shows whether its command changes something.
     const isChange = !isDryRun && (!this.#findings.onlyLooks || finished.changed === true);
     if (isChange && finished.outcome === 'done' && !finished.ok) throw this.#completed(this.#shortfall());
     return { ...finished, warnings: this.#warnings, ...this.#findings.of(this.#kept) };

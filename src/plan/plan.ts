@@ -25,7 +25,7 @@ export const PLAN_VERSION = 2;
 export interface SafetyOptions {
   /** Proceed although nodes that receive keys will evict keys or exceed their maxmemory. */
   readonly allowEviction?: boolean | undefined;
-  /** Fail with the reason "keys-in-doubt" if the account has a doubt. Default: true. */
+  /** Fail with the reason "keys-in-doubt" if trib cannot tell whether keys were lost. Default: true. */
   readonly failOnDoubt?: boolean | undefined;
   /** Do not wait for the replicas of nodes that receive keys. */
   readonly ignoreLaggingReplicas?: boolean | undefined;

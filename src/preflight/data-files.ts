@@ -57,7 +57,7 @@ function copiesLeft({ steps }: Plan, topology: Topology): Copy[] {
 
 /** Marks the advice of --separate-volumes as a risk to keys, because the nodes may really share the file. */
 function asRisky(remedy: Remedy): Remedy {
-  // With an action, its sentence would claim that the keys are always discarded.
+  // Drop the action, because with it the sentence would claim that the keys are always discarded.
   const { action: _, ...rest } = remedy;
   return { ...rest, text: describeRemedy(remedy), discards: 'the keys of the file' };
 }

@@ -54,7 +54,7 @@ function describeEngine(moves: readonly Flow[], facts: Facts): PreflightResult[]
         'The keys move by atomic migration, without copies: if a target fails before its replicas and files have them, all can be lost.',
       ),
     ];
-  // The rules that choose MIGRATE for a part of an atomic plan name that part.
+  // If parts of an atomic plan need MIGRATE, the rules that decide so report those parts themselves.
   const how = ways.has('atomic') ? 'by atomic migration' : 'with MIGRATE';
   return [{ ...note(`The keys move ${how}.`), brief: `Moves keys ${how}.` }];
 }

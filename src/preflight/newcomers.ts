@@ -105,7 +105,10 @@ export const setupRule: Rule = {
     }),
 };
 
-/** Anybody who reaches such a node can read the keys that it gets, or make it a replica to get them. */
+/**
+ * Refuses a new node that lacks a password of the cluster. Anybody who reaches it could read the keys that it gets, or
+ * make it a replica to get them.
+ */
 function openDoor(newcomer: NewcomerFacts): PreflightResult[] | undefined {
   const { model, setup } = newcomer;
   const open = differencesOf(newcomer).users.filter((name) => isOpen(setup, name) && !isOpen(model, name));

@@ -1,4 +1,7 @@
-/** Keeps keys from moving out of the files of a cluster to a new master that has no persistence, or to one that skips its files. Pure. */
+/**
+ * Refuses to move keys from a master with persistence to a new master without it, or to a master that does not load its
+ * own files at a restart. Pure.
+ */
 
 import { nodeById } from '../cluster/model/topology.ts';
 import { skipsOwnFiles } from '../cluster/settings/persistence.ts';
@@ -26,7 +29,10 @@ function isJoining({ target }: Flow, { newcomers = [] }: Facts): boolean {
   return newcomers.some(({ setup }) => setup.node.id === target.id);
 }
 
-/** A master that has slots already shows that the operator does without persistence there. */
+/**
+ * True if the keys would lose their persistence on the target. A target without persistence that has slots already is
+ * exempt, because the operator evidently runs it that way.
+ */
 function leavesFiles(flow: Flow, facts: Facts): boolean {
   const { way, step, source, target } = flow;
   if (source === undefined || isCache(source) || !(step.kind === 'move-slots' || way === 'take-over'))

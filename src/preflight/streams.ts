@@ -61,7 +61,10 @@ export class StreamFinder {
   }
 }
 
-/** How each kind shows in a stream, and in the INFO of a master whose streams trib cannot list. */
+/**
+ * For each kind of fragile stream: how to recognize one, and how to suspect one from INFO if
+ * trib cannot list the streams.
+ */
 const signs = {
   trimmed: { isIn: isCapped, mayBeOn: mayHaveGroups },
   emptied: {
@@ -71,8 +74,8 @@ const signs = {
 };
 
 /**
- * The statistics cover only the commands since the server's start, and not the keys that it has loaded from a file or
- * from a master. A replica executes XCLAIM for each entry that a consumer reads.
+ * True if the master may have consumer groups. Its command statistics say nothing about keys that it has loaded from a
+ * file or from a master. XCLAIM counts too, because a replica executes it for each entry that a consumer reads.
  */
 function mayHaveGroups(info: InfoFields): boolean {
   const hasLoaded = (infoNumber(info, 'rdb_last_load_keys_loaded') ?? 1) > 0 || hasAppendOnlyFile(info);

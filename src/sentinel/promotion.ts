@@ -45,8 +45,8 @@ export function candidatesFor(
 }
 
 /**
- * For a promotion with the master's help. Throws a TribError ("unsafe") if the master may have lost data that it would
- * pass on, or if a contender cannot get the last writes, or if the master cannot pause them.
+ * Checks a promotion in which the master takes part. Throws a TribError ("unsafe") if the master may have lost data and
+ * would pass that loss on, if a contender cannot get the last writes, or if the master cannot pause writes.
  */
 export function refuseHandover(group: Group, watched: WatchedMaster, contenders: readonly Server[]): void {
   const diverged = divergedReplicas(watched).find(
@@ -80,7 +80,10 @@ export function refuseHandover(group: Group, watched: WatchedMaster, contenders:
   );
 }
 
-/** A pause of all commands would stop the Sentinels too, and scripts ignore min-replicas-to-write on these servers. */
+/**
+ * Throws a TribError ("unsafe") if the master cannot pause only its writes. There is no substitute on such a server: a
+ * pause of all commands would stop the Sentinels too, and scripts ignore min-replicas-to-write.
+ */
 function refuseUnpausable(master: Server): void {
   if (master.view === undefined || hasTrait(versionFrom(master.view), 'pauses-writes')) return;
   throw new TribError(

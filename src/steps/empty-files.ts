@@ -58,8 +58,8 @@ function leavesFile(node: Peer, owners: Owners, kind: FileKind, { emit }: StepCo
 }
 
 /**
- * Only warns if that fails, since the node has left its shard either way. A node with an append only file has an RDB
- * file too, from its first copy or its snapshots.
+ * Empties the data files of a node. Only warns if that fails, since the node has left its shard either way. A node with
+ * an append only file has an RDB file too, from its first synchronization or its snapshots.
  */
 export async function emptyFiles(node: Peer, context: StepContext, asked?: Owners): Promise<void> {
   const client = context.pool.at(node);

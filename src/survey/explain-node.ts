@@ -30,7 +30,7 @@ const adviceTimeoutMs = 2000;
 export interface NodeUse {
   /** Returns the same command for a member that is gone. It is absent if the command needs a live node. */
   readonly forGone?: (id: string) => AdvisedCommand;
-  /** Has the steps to take instead, by ID, for members that are gone and that the command would refuse. */
+  /** The steps to advise instead of the command, by node ID, for members that are gone and that it would refuse. */
   readonly insteadFor?: ReadonlyMap<string, readonly Text[]>;
   /** These flags of `trib add-node` give a new node the role that the command needs. */
   readonly joinsWith?: readonly string[];

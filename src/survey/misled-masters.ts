@@ -111,7 +111,7 @@ function describePair({ master, other }: Suspect, topology: Topology): Finding {
   ]);
 }
 
-/** Only a failover ends the report, so a shard without a replica has to get one first. */
+/** Advises a failover, since nothing else ends this finding. A shard without a replica has to get one first. */
 function endReport(masters: readonly [ClusterNode, ...ClusterNode[]], topology: Topology): Remedy[] {
   const [replica] = masters.flatMap(({ id }) => replicasOf(topology, id));
   const seeds = seedsOf(topology);

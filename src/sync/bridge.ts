@@ -30,14 +30,14 @@ export class Bridge {
     return this.#bytes > maxBytes;
   }
 
-  /** Resolves when it reads the streams of all shards. Throws a TribError. */
+  /** Resolves once the bridge is reading the streams of all shards. Throws a TribError. */
   open(): Promise<void> {
     return this.#feeds.catchUp();
   }
 
   /**
-   * Returns a running feed that continues `state`, after `listener` has got the writes since then. Undefined if the
-   * bridge lacks some of them.
+   * Replays the writes since `state` to `listener`, and returns the running feed that continues from there. Returns
+   * undefined if the bridge lacks some of these writes.
    */
   continue(state: FeedState, listener: WriteListener): Feed | undefined {
     const { id, offset, db } = state.copied;

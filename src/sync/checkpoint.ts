@@ -99,7 +99,10 @@ function schemaOfProgress() {
     /** At the end of the run: of the target, or after a cutover of the source. */
     writes: v.optional(list(writeCount)),
     cutover: v.optional(v.picklist(['begun', 'done'])),
-    /** Files of earlier versions lack the rest. This is the run that follows or is going to, unless it was killed. */
+    /**
+     * The run that follows the source or is about to, unless it was killed. Files of earlier releases lack
+     * this field and those below.
+     */
     follower: v.optional(
       v.object({
         jobId: v.pipe(v.string(), v.regex(/^[0-9a-f]{16}$/)),
@@ -142,7 +145,10 @@ function schemaOfFile() {
 type Stored = v.InferOutput<ReturnType<typeof schemaOfFile>>;
 type Saved = ReturnType<typeof converted>;
 
-/** Gives the file of any release the present form. `stored` keeps the original, so that a change adds nothing to it. */
+/**
+ * Converts a file of any release to the current format. `stored` keeps the original, so that an update does not write
+ * these defaults into the file.
+ */
 function converted(name: string, stored: Stored) {
   const { source, feeds, isNarrowed, libraries, addresses, startedMs } = stored;
   const meaning = isNarrowed ? ('alone' as const) : undefined;
@@ -155,7 +161,7 @@ function converted(name: string, stored: Stored) {
     zeroMeans: isNarrowed === undefined ? ('all' as const) : meaning,
     libraries: libraries ?? ('all' as const),
     ignoresTargetDb: stored.toDb === undefined,
-    // A run without a time counts as the oldest, but no later run can show that it has reversed it.
+    // A run without a start time sorts as the oldest, but no sync back can prove that it came later and reversed it.
     startedMs: startedMs ?? 0,
     reversibleAfterMs: startedMs ?? Number.POSITIVE_INFINITY,
   };

@@ -38,7 +38,7 @@ export class Feeds {
   /** Set for a cutover: no feed waits for a replica, or tries another one. */
   isHurried = false;
 
-  /** `running` returns a feed that continues a state already, if there is one. */
+  /** `running` returns the feed that is already running for a state, if there is one. */
   constructor(
     source: DataSet,
     states: readonly FeedState[],

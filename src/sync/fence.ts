@@ -1,6 +1,6 @@
 /**
- * Stops a sync once a later run has continued from its checkpoint. That happens if it was suspended or cut off until its
- * lock expired. The values that it has read are old then, and applications may use the target already.
+ * Stops a sync once a later run has continued from its checkpoint. That happens if the sync was suspended or cut off
+ * until its lock expired. The values that it has read are then stale, and applications may already use the target.
  */
 
 import type { Commands, Reply } from '../client/command.ts';
@@ -11,7 +11,7 @@ import type { Clock } from '../core/clock.ts';
 import type { TribError } from '../core/errors.ts';
 import type { Checkpoint } from './checkpoint.ts';
 
-/** A lock takes several times as long to expire. */
+/** How often the checkpoint is checked. A lock takes several times as long to expire. */
 const lookEveryMs = 1000;
 
 export class Fence implements Gate {
@@ -47,7 +47,10 @@ export class Fence implements Gate {
     return this.#expiry;
   }
 
-  /** No timer has run yet when a suspended process continues, so each request is checked right before it is written. */
+  /**
+   * Checks the fence right before each request is sent, because a process that wakes from suspension can send
+   * one before any timer runs.
+   */
   send(connection: Connection, commands: Commands, timeoutMs: number): Promise<Reply[]> {
     const { expiry } = this;
     return expiry === undefined ? connection.send(commands, timeoutMs) : Promise.reject(expiry);

@@ -15,8 +15,9 @@ export const wouldAddPassword =
   'CONFIG REWRITE would write a password to the file that may not be in it yet.';
 
 /**
- * No command shows whether a password came from the command line. The file has it if the server has rewritten that
- * before, or if trib runs on its machine and finds it there.
+ * True if CONFIG REWRITE may add a password to the file. No command shows whether a password came from the command
+ * line. So the file is known to have it only if the server has run CONFIG REWRITE before, or if trib runs on the same
+ * machine and finds it there.
  */
 export async function mayAddPassword(client: NodeClient, file: string): Promise<boolean> {
   const replies = await client.pipeline(configGets(secretSettings), { repeatable: true });

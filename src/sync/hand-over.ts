@@ -32,7 +32,7 @@ function filesOf(dir: string, jobId: string) {
   return { asked: join(dir, `${jobId}.asked`), granted: join(dir, `${jobId}.granted`) };
 }
 
-/** The side of the sync that follows. */
+/** The following sync's side of the hand-over: it watches for a request, and grants it. */
 export class HandOver {
   readonly #files: ReturnType<typeof filesOf>;
   readonly #target: DataSet;
@@ -74,8 +74,8 @@ export class HandOver {
 }
 
 /**
- * The side of the cutover. Resolves when the sync with `jobId` has ended, while `bridge` has the writes since. Throws a
- * TribError or Interrupted; that sync then goes on following.
+ * The cutover's side of the hand-over. Resolves when the sync with `jobId` has ended; `bridge` then holds the later
+ * writes. Throws a TribError or Interrupted, in which case that sync keeps following.
  */
 export async function askToHandOver(
   { dir, jobId }: { readonly dir: string; readonly jobId: string },

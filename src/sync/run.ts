@@ -135,7 +135,10 @@ export class Sync {
     await this.#audit();
   }
 
-  /** `writes`: those of a source that trib could not follow, as counted before the copy. Throws a TribError. */
+  /**
+   * Checks the target after a copy. If trib could not follow the source, `writes` has the source's write counts from
+   * before the copy. Throws a TribError.
+   */
   async #checkCopy(writes: readonly WriteCount[] | undefined): Promise<void> {
     const syncer = this.#syncer;
     const { source } = syncer.ends;

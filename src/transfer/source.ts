@@ -94,7 +94,10 @@ export function hintForSource({ remedies }: TribError): Text {
   );
 }
 
-/** An import has no TLS flags for its source, so leaving out --tls cannot help if the cluster needs it. */
+/**
+ * Replaces the advice to leave out --tls. An import has no TLS flags for its source, so that advice cannot help
+ * if the cluster needs TLS.
+ */
 function withTlsHint(error: unknown, { options }: ClientPool): unknown {
   if (!(error instanceof TribError) || options.tls === undefined || !error.remedies.includes(plainPortHint))
     return error;

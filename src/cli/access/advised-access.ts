@@ -58,7 +58,7 @@ function commandWithAccess(given: AdvisedCommand, sides: Sides): AdvisedCommand 
   const [from, ...others] = flags;
   if (name !== 'sync' || operands.length > 0 || from?.name !== '--from')
     return tribWithAccess(command, taken);
-  // This releases a source. The locked cluster may also be the target of this run.
+  // The command releases a source from its lock. That cluster may be the source or the target of this run.
   const isSource = from.value === placeholder || isOfSource(from.value?.split(',') ?? [], taken);
   const named = nameCluster(from.value, (isSource && taken.source) || taken.cluster, 'source');
   return { ...command, flags: [{ ...from, value: named.word }, ...others.toSpliced(-1, 0, ...named.flags)] };
@@ -104,7 +104,7 @@ function tribWithAccess(command: AdvisedCommand, { cluster, source }: Sides): Ad
   return { ...command, operands: operands.toSpliced(at, 1, named.word), flags: all };
 }
 
-/** The operands are all nodes, or a topology file. */
+/** Adds the connection flags or the profile to `trib create`, whose operands are nodes or a topology file. */
 function createWithAccess(command: AdvisedCommand, cluster: Side): AdvisedCommand {
   if (cluster.profile === undefined)
     return { ...command, flags: [...command.flags, ...settingFlags(cluster.settings, 'cluster')] };
@@ -147,7 +147,10 @@ function nameCluster(
   };
 }
 
-/** Its flags begin with -h and -p. With --askpass, redis-cli reads the password from a pipe too. */
+/**
+ * Adds the connection flags to a redis-cli command, after -h and -p, which come first. --askpass also works with
+ * --pass-command, because redis-cli reads the password from a pipe too.
+ */
 function redisCliWithAccess(command: AdvisedCommand, sides: Sides): AdvisedCommand {
   const [host, port] = command.flags;
   const isSource = isOfSource([`${host?.value}:${port?.value}`], sides);
@@ -158,7 +161,10 @@ function redisCliWithAccess(command: AdvisedCommand, sides: Sides): AdvisedComma
   return { ...command, flags: command.flags.toSpliced(2, 0, ...added), passwordFrom };
 }
 
-/** Returns the reader of this run, for whom advice gets its access and, under --cluster, the option names of redis-cli. */
+/**
+ * Returns the Reader of this run. It adds connection flags to advised commands, and under --cluster it uses the
+ * option names of redis-cli.
+ */
 export function readerOf(sides: Sides): Reader {
   const { typedLine: line, cluster, source } = sides;
   const users = { user: cluster.settings.user, 'from-user': source?.settings.user };

@@ -45,7 +45,7 @@ export function settingsIn(flags: object, prefix: '' | 'from-' = ''): Settings {
   return Object.fromEntries(entries.filter(([name, value]) => isGiven(name, value)));
 }
 
-/** A switch that is off counts only if it can be on by default. */
+/** True if the setting was given. A switch that is false counts as given only if its default can be true. */
 function isGiven(name: keyof Settings, value: unknown): boolean {
   return value !== undefined && (value !== false || name === 'verify-name');
 }

@@ -17,7 +17,7 @@ const toggle = (flag?: string): Option => ({ valued: false, flag });
 const valued = (flag?: string): Option => ({ valued: true, flag });
 const count = (flag: string, max = Number.MAX_SAFE_INTEGER): Option => ({ valued: true, flag, max });
 
-/** Flags of trib that change what it does about a risk, so that a script can follow the advice of a refusal. */
+/** The safety flags of trib that --cluster accepts too, so that a script can follow the advice of a refusal. */
 const advisedSwitches = [
   ...['allow-data-loss', 'allow-eviction', 'no-save', 'copy-setup', 'separate-volumes', 'no-verify-name'],
   ...['durable', 'no-durable', 'fail-on-doubt', 'no-fail-on-doubt'],

@@ -42,7 +42,7 @@ export async function readNamedFile(
   );
 }
 
-/** Allows the size of a plan to a file that begins as one. */
+/** Chooses the size limit of a file: that of a plan if the file begins like one, and otherwise `other`. */
 function planOr(other: Limit): (chunks: readonly Buffer[], size: number) => Limit {
   let isPlan = false;
   return (chunks, size) => {

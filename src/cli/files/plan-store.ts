@@ -30,7 +30,7 @@ export async function writePlan(file: string, plan: Plan): Promise<string> {
   return file;
 }
 
-/** The plan of a run that has found nothing to do before it made one. */
+/** Returns a plan without steps, for a run that found nothing to do before it made a plan. */
 export function emptyPlan(operation: Finished['operation'], { host, port }: Address): Plan {
   const plan = plainPlan('topology', { host, port }, []);
   switch (operation) {

@@ -77,7 +77,7 @@ export async function tlsOf(flags: TlsFlags, prefix = '--'): Promise<TlsSettings
         : { cert: await read(flags.cert, `${prefix}cert`), key: await read(flags.key, `${prefix}key`) },
     serverName: flags.sni,
     verify: !flags.insecure,
-    // The authorities of the system sign for anybody, so only the name tells the right server.
+    // Public authorities sign certificates for anybody, so only the name identifies the right server.
     verifyName: flags['verify-name'] ?? (!flags.insecure && (flags.cacert ?? flags.cacertdir) === undefined),
     ciphers: flags['tls-ciphers'],
     cipherSuites: flags['tls-ciphersuites'],

@@ -27,7 +27,7 @@ export class Optimizer {
     this.#setFlags?.('--no-opt');
   }
 
-  /** V8 would reject the code that its compile cache saves under other flags. */
+  /** Turns the compiler on again, because V8 rejects a compile cache that was saved under other flags. */
   restore(): void {
     this.#setFlags?.('--opt');
   }

@@ -128,7 +128,10 @@ export class SavedPlans {
     return this.ended().find(({ plan }) => isDeepStrictEqual(plan.steps, steps))?.file;
   }
 
-  /** What has been reported of a plan. A repair and older versions leave that only in the journal. */
+  /**
+   * Returns the losses that were reported for a plan. A repair, or an older release of trib, records
+   * them only in the journal.
+   */
   lossesOf({ plan, failed }: Unfinished): readonly ReportedLoss[] {
     if (failed?.losses.length) return failed.losses;
     return this.#journalsOf(nodesInPlan(plan))
@@ -158,7 +161,7 @@ export class SavedPlans {
     });
   }
 
-  /** Returns true if that has deleted copies of moved keys. */
+  /** Deletes the journals of these nodes. Returns true if they held copies of moved keys. */
   forgetJournalOf(nodes: readonly { readonly id: string }[]): boolean {
     if (this.dir === undefined) return false;
     const folder = new JournalFolder(this.dir);
@@ -168,7 +171,7 @@ export class SavedPlans {
     return left.some(({ records }) => attemptsIn(records).some(({ engine }) => engine === 'durable'));
   }
 
-  /** A repair for each cluster that has the journal of a move, but no plan that would use it. */
+  /** Returns a repair plan for each cluster that has the journal of a move, but no saved plan that would use it. */
   movesWithoutPlan(): Unfinished[] {
     const moves = this.unfinished().filter(({ plan }) => leavesJournal(plan));
     const covered = new Set(moves.flatMap(({ plan }) => idsOf(nodesInPlan(plan))));

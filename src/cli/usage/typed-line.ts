@@ -63,7 +63,7 @@ export function lineWith(line: TypedLine, added: readonly Flag[], users: Users):
     ...added.map((flag) => (flag.value === undefined ? withPlaceholder(flag) : flag)),
   ];
   const command = { program: 'trib', name, operands: [...subcommand, ...args.map(withoutLogin)], flags };
-  // Only the operator knows whether the volumes are separate.
+  // Drop --yes beside --separate-volumes too, because only the operator knows whether the volumes are separate.
   return withoutCostlyApproval(command, names.includes('separate-volumes'));
 }
 

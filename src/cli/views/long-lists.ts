@@ -40,7 +40,7 @@ export function shortenLists(text: Text, width: number | undefined): Text {
   return width === undefined ? short : withKeysInOneLine(short, width);
 }
 
-/** Finds the lists as `keyLines` lays them out. */
+/** Joins each list of keys into one line. It recognizes the lists by the layout that `keyLines` gives them. */
 function withKeysInOneLine(text: Text, width: number): Text {
   const lines: Line[] = [];
   const names: string[] = [];

@@ -19,7 +19,7 @@ export interface View {
 export interface Output<P extends Plan = Plan> {
   readonly pipe?: PipeOutput;
   readonly terminal?: TerminalOutput<P>;
-  /** For events of which people see only the first few: one warning about the others. */
+  /** Only the first few events of these types are shown. Each function sums up the rest in one warning. */
   readonly summaries?: { readonly [Type in TribEvent['type']]?: (events: readonly EventOf<Type>[]) => Text };
   /** What the findings of a check are to the operation: its result, the faults to repair, or not worth showing. */
   readonly findings?: 'result' | 'repaired' | 'hidden';

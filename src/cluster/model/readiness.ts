@@ -120,7 +120,7 @@ export function stillPassing(topology: Topology): string[] {
   ];
 }
 
-/** For views that do not all agree about slots: a clause that names two of their nodes. */
+/** Returns a clause that names two nodes which disagree about slots. The views must not all agree. */
 export function slotDisagreement(views: readonly NodeView[]): string {
   const first = views.slice(0, 1);
   const other = views.find((view) => !allAgreeAboutSlots([...first, view]));

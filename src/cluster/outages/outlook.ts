@@ -153,7 +153,10 @@ function ofNode(topology: Topology, node: ClusterNode): Prospect {
   return { heals: lasts ? 'no' : 'unknown', reason };
 }
 
-/** Keys can expire, replicas can return, and a server repeats a failed save. Only a pause has a known end, and the lock of a cutover has none. */
+/**
+ * Predicts whether a node accepts writes again by itself. A pause ends at a known time, and the lock of a cutover never
+ * does. Other causes may end: keys can expire, replicas can return, and a server retries a failed save.
+ */
 function ofRefusedWrites(node: ClusterNode): Prospect {
   if (isLocked(node.view?.settings ?? new Map()))
     return {

@@ -26,8 +26,8 @@ function lacksShard(topology: Topology): boolean {
 }
 
 /**
- * The nodes with keys that may be a lost master with the nodes.conf of an earlier cluster: the operator has named them, or
- * they reach no other member of the cluster in that file.
+ * Returns the outsiders that may be a lost master which has restarted with the nodes.conf of an earlier cluster. Such a
+ * node has keys, and either the operator has named it, or it reaches none of the other nodes in that file.
  */
 export function withOutdatedFile({ outsiders = [], listed = [] }: Topology): ClusterNode[] {
   return outsiders.filter((node) => {

@@ -213,7 +213,7 @@ function placeReplicas(
   return given.flatMap(({ node, master }) => (master === undefined ? [] : [{ node, master }]));
 }
 
-/** `leaving` is a replica of that master which would give way to the node. */
+/** The cost of making `node` a replica of `master`. `leaving` is a replica of that master that it would replace. */
 type Cost = (node: LayoutNode, master: LayoutNode, leaving?: LayoutNode) => number;
 type Assign = (place: Place, master: LayoutNode | undefined) => void;
 

@@ -131,7 +131,10 @@ export function remediesOfFinding(
   }
 }
 
-/** For a replica beside its master. The finding has its own remedy if another master for it would help. */
+/**
+ * Advises replacing a replica that shares a host or zone with its master. If giving it another master would help, the
+ * finding has that remedy already.
+ */
 function relocatingRemedies(topology: Topology, replica: ClusterNode): Remedy[] {
   if (!slotHolders(topology).every(isUp)) return [];
   const lineFor = (name: string): AdvisedCommand =>
@@ -143,7 +146,7 @@ function relocatingRemedies(topology: Topology, replica: ClusterNode): Remedy[] 
   ];
 }
 
-/** `scale` takes only whole shards, so its command has a placeholder for each node of one. */
+/** Advises more masters. `scale` adds only whole shards, so its command has a placeholder for each node of a shard. */
 function moreVotersRemedy(topology: Topology): Remedy {
   const seeds = seedsOf(topology);
   if (mastersOf(topology).filter((master) => master.slotCount > 0 || isUp(master)).length >= fewestMasters)
@@ -156,7 +159,10 @@ function moreVotersRemedy(topology: Topology): Remedy {
   );
 }
 
-/** For masters that crowd in one place. The finding has its own remedy if failovers can end the risk. */
+/**
+ * Advises moving masters out of a host or zone that has too many of them. If failovers can end the risk, the
+ * finding has that remedy already.
+ */
 function movingRemedies(topology: Topology, { nodes }: Finding): Remedy[] {
   const masters = slotHolders(topology);
   // The address that the operator has given is probably in scripts too, so that node stays.

@@ -69,7 +69,10 @@ export async function nameJobsIn(error: unknown, context: JobContext, topology: 
 }
 
 const afterCrash = `If its host has crashed, its lock expires after ${expiryMs / 1000} s.`;
-/** A sync that follows never ends by itself, and only its own state folder can show which keys are its copies. */
+/**
+ * The advice beside a following sync, which never ends by itself. A cutover needs the state folder of that sync,
+ * because only that shows which keys of the target are its copies.
+ */
 const besideSync =
   'To cut over, wait until that sync says "Following", then run its line with --cutover on its machine, with the same user and state folder. For another sync, stop it first.';
 

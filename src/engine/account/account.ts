@@ -100,8 +100,8 @@ export async function* accountForKeys(
 }
 
 /**
- * Returns an error for a doubt, unless the operator has accepted it. A run that has stopped is no success anyway, so it
- * keeps its own exit code, except after a typed --fail-on-doubt.
+ * Returns an error if keys are in doubt, unless the operator has accepted that. A run that has stopped early fails
+ * anyway, so it keeps its own exit code unless --fail-on-doubt was given explicitly.
  */
 function unacceptedDoubts({ doubt, losses, failures }: Losses, { plan }: Facts, tally: Tally): TribError[] {
   if (doubt === undefined || losses.length > 0 || !(plan.options.failOnDoubt ?? tally.isComplete)) return [];

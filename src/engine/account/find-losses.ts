@@ -161,7 +161,7 @@ async function findOtherLosses(
   };
 }
 
-/** Returns a doubt, or only a note if trib was not allowed to decide. */
+/** Reports the missing keys as in doubt, or only adds a note if trib was not allowed to check them. */
 function undecided(
   { is, why }: Extract<MissingKeysVerdict, { readonly why: string }>,
   missing: readonly string[],

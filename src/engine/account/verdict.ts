@@ -8,7 +8,10 @@ import type { Counts } from './recount.ts';
 
 const otherCauses = 'have expired, were deleted by clients, or were sent twice';
 
-/** `onSource`: what the sources have evicted meanwhile, in any slot. `prevented`: a sentence on a check that trib was not allowed to make. */
+/**
+ * Returns the sentence that explains the key counts. `onSource` is what the sources have evicted meanwhile, in any
+ * slot. `prevented` describes a check that trib was not allowed to make, and replaces the sentence.
+ */
 export function verdictOn(
   { sent, found }: Pick<Counts, 'sent' | 'found'>,
   onSource: Evictions,

@@ -106,9 +106,9 @@ function refuseWhileTargetIsCutOff(plan: Plan, topology: Topology): void {
 }
 
 /**
- * Throws a TribError ("unsafe") if a replica still has keys that its master has lost. This must not wait,
- * because its next synchronization deletes them. Unlike the copies in the journal, they are as clients left
- * them.
+ * Throws a TribError ("unsafe") if a replica still has keys that its master has lost. That is urgent, because the
+ * next synchronization of the replica deletes them. Unlike the copies in the journal, they include the writes that
+ * clients made after the move.
  */
 function refuseWhileReplicaIsAhead(left: readonly LeftJournal[], topology: Topology): void {
   if (left.length === 0) return;

@@ -171,7 +171,7 @@ function restOfReshard(plan: Plan): ResolvedRequest | undefined {
   return { operation: 'reshard', target, sourceIds, slots: countMovedSlots(plan) };
 }
 
-/** For a journal without a plan, as after --plan FILE. */
+/** Throws a TribError if slots of a journal are still open, and its plan is not saved here, as after --plan FILE. */
 async function refuseLeftOpen(before: Topology, context: WithJournals): Promise<void> {
   const { left } = context;
   if (left.length === 0) return;

@@ -88,7 +88,7 @@ export async function* readRecords(store: StoredBatches, targetRunId: string): A
   }
 }
 
-/** Gives a record of any release the present form. `runId` is that of the target. */
+/** Converts a record of any release to the current format. `runId` is that of the target. */
 function converted({ batches, sent, ...others }: Stored, attached: Buffer, runId: string): BatchRecord {
   let position = 0;
   const take = (bytes = 0): Buffer => {
@@ -107,7 +107,7 @@ function converted({ batches, sent, ...others }: Stored, attached: Buffer, runId
   };
   const begun = batches?.map(({ replicationId, fromOffset, ...batch }): Begun => {
     if (replicationId === undefined || fromOffset === undefined) return attach(batch);
-    // trib 0.4 wrote the opening reading with the batch, and took no closing one.
+    // trib 0.4 stored the target's offset before the batch in the batch itself, and none after it.
     const from = { runId, replicationId, offset: fromOffset };
     return { ...attach(batch), from, to: { ...from, offset: Number.POSITIVE_INFINITY } };
   });

@@ -41,7 +41,7 @@ export class JournalFolder {
     let nearest = this.dir;
     while (!existsSync(nearest) && dirname(nearest) !== nearest) nearest = dirname(nearest);
     const space = unlessSystemError(() => {
-      // The dot makes this fail for a file.
+      // The appended "/." makes this fail if the path is a file.
       accessSync(`${nearest}/.`, constants.W_OK);
       return statfsSync(nearest);
     });

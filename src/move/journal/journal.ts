@@ -299,7 +299,10 @@ export class Journal extends MasterNotes {
     return this.#unresolved.has(id);
   }
 
-  /** Notes that an interruption has left copies whose target has not saved. The run is then unfinished, whatever its steps. */
+  /**
+   * Notes that an interruption has left copies of keys that their target has not saved. The run then counts as
+   * unfinished, even if all its steps are done.
+   */
   keepCopiesForResume(): void {
     this.#hasCopiesForResume = true;
   }
@@ -349,7 +352,7 @@ export class Journal extends MasterNotes {
       }),
     );
     this.#file = undefined;
-    // Delete the incomplete file, which would mislead a later run, unless that needs it to find copies of keys.
+    // Delete the incomplete file, which would mislead a later run. Keep it if that run needs it to find copies of keys.
     if (this.copyingAttempts.length > 0) this.#brokenFile = file;
     else unlessSystemError(() => file.remove());
   }

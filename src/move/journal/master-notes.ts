@@ -55,7 +55,10 @@ export class MasterNotes extends JournalState {
     return this.#restarts.get(replicationId);
   }
 
-  /** Masters that may not have saved keys which no attempt of this journal has sent: those of earlier runs, or of an import. */
+  /**
+   * The masters that may have unsaved keys from earlier runs or from an import. No attempt of this
+   * journal covers these keys.
+   */
   get earlierTargets(): readonly NodeRef[] {
     return this.#earlierTargets;
   }

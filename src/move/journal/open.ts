@@ -56,7 +56,10 @@ export function leavesJournal(plan: Plan): boolean {
   return countMovedSlots(plan) > 0 || stepsOf(plan.steps, 'roll-back').length > 0;
 }
 
-/** `hasCopies`: this machine has copies of missing keys. */
+/**
+ * Returns the error for an unfinished move whose shard lacks data. `hasCopies`: this machine has
+ * copies of the missing keys.
+ */
 export function blockedByUnfinished(missingKeys: number, topology: Topology, hasCopies = false): TribError {
   const resume = advice`trib resume ${seedsOf(topology)}`;
   const lacks = missingKeys > 0 ? counted(missingKeys, 'moved key') : 'its latest writes';

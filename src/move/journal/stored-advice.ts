@@ -18,7 +18,10 @@ function textSchema(fromString: (stored: string) => Text): v.GenericSchema<unkno
   );
 }
 
-/** Release 0.5 has stars before a message. A message can have names of keys, so nothing in it becomes a command. */
+/**
+ * Reads a stored message, without the asterisks that trib 0.5 put before it. A message can contain names of keys, so no
+ * part of it is read as a command.
+ */
 export function messageSchema(): v.GenericSchema<unknown, Text> {
   return textSchema((stored) => ownLines(stored.replace(/^\*+ /, '')));
 }
@@ -36,7 +39,7 @@ export function hintSchema(): v.GenericSchema<unknown, Text> {
   });
 }
 
-/** Releases before 2.0 have stored a `role`. */
+/** Reads a stored remedy. Releases before 2.0 stored a `role` with it. */
 export function remedySchema(): v.GenericSchema<unknown, Remedy> {
   const [text, yes] = [hintSchema(), v.exactOptional(v.literal(true))];
   const action = v.exactOptional(v.picklist(['run', 'wait', 'start', 'connect', 'list', 'save', 'inspect']));

@@ -18,7 +18,7 @@ const savingBudgetBytes = 2 ** 30;
 const memoryBudgetBytes = 2 ** 25;
 /** A folder with less free space counts as full. */
 const leastFreeBytes = 2 ** 21;
-/** trib has a key in its memory several times while it copies it. */
+/** The size of the largest key that is copied. While trib copies a key, it holds it in memory several times. */
 const largestCopyBytes = 2 ** 28;
 
 type BudgetContext = StepContext & { readonly journal: Journal };
@@ -70,7 +70,10 @@ export class CopyBudget {
     if (isFinished) this.#finished.add(recording);
   }
 
-  /** The finished attempts to this target. Whatever releases a later one releases them too. */
+  /**
+   * Returns the finished attempts to this target. A checkpoint that releases a later attempt's
+   * copies releases theirs too.
+   */
   finishedOn(targetId: string): Recording[] {
     return [...this.#finished].filter(({ attempt }) => attempt.target.id === targetId);
   }
@@ -96,7 +99,7 @@ export class CopyBudget {
     return bytes <= Math.min(largestCopyBytes, total);
   }
 
-  /** Has the target save, if that is what releases its copies. Throws a TribError. */
+  /** Makes the target save its data, if a save is the way to release its copies. Throws a TribError. */
   async save(attempt: MoveAttempt, target: NodeClient, context: BudgetContext): Promise<Saving | 'skipped'> {
     const { durable, noSave } = context.moveOptions;
     if (durable === true) return saveTarget(target, context);

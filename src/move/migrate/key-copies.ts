@@ -30,7 +30,7 @@ export function copiesIn(
   return copies;
 }
 
-/** Both readings must be of the same list of keys. */
+/** True if two readings of the same list of keys have equal values and nearly equal expiries. */
 export function areAlike(copies: readonly KeyCopy[], others: readonly KeyCopy[]): boolean {
   const isAlike = ({ name, copy }: KeyCopy, index: number): boolean => {
     const other = others[index] as KeyCopy;

@@ -25,7 +25,7 @@ export class Leftovers {
   /** Slots in which both masters had keys of which there is no record, as when trib was killed before the reply. */
   readonly #unrecorded = new SlotSet();
 
-  /** With the journal of the run, they outlast a failover and the run itself. */
+  /** Pass the journal of the run, so that the records of leftovers outlast a failover and the run itself. */
   constructor(journal = new Journal()) {
     this.#journal = journal;
   }

@@ -35,7 +35,10 @@ export async function keysRejected(batch: SlotKeys, drained: DrainEnds, clock: C
   });
 }
 
-/** Undefined unless the key is a stream, and the target cannot read those with an empty node. */
+/**
+ * Returns the advice to repair a stream. Undefined if the key is no stream, or if the target can read
+ * streams with an empty node.
+ */
 async function repairOfStream(key: Buffer, source: NodeClient, target: NodeClient) {
   if (!serverHasBug(await target.info('server'), 'rejects-empty-stream-nodes')) return undefined;
   const [reply] = await source.pipeline([['XINFO', 'STREAM', key]], { repeatable: true });

@@ -17,7 +17,10 @@ import {
 import { Outgrown } from '../../transfer/migrate/sender.ts';
 import type { DrainEnds } from './drain-ends.ts';
 
-/** `usualMs`: how long it goes on without progress. Throws a TribError. */
+/**
+ * Runs `work`, and retries it after temporary errors. `usualMs` is how long it normally retries without
+ * progress. Throws a TribError.
+ */
 export function retryDrain<Result>(
   work: (attempt: Attempt) => Promise<Result>,
   ends: DrainEnds,

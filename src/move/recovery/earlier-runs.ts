@@ -197,8 +197,8 @@ export async function stillUnfinished(
 }
 
 /**
- * Refuses a roll-back while copies of lost keys wait to be put back. After it, no server would show whether a missing
- * key was lost, or has returned and was deleted. Throws a TribError ("unsafe").
+ * Throws a TribError ("unsafe") for a roll-back while copies of lost keys wait to be put back. After a roll-back, no
+ * server would show whether a missing key was lost, or had returned to its source and was deleted there.
  */
 export async function refuseRollBackBeforePutBack(
   left: readonly LeftJournal[],

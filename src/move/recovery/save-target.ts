@@ -89,8 +89,9 @@ export class Disk {
 }
 
 /**
- * Writes a snapshot if the target has save points and no append only file, or waits until that file is complete and synced.
- * `keepsSnapshot`: the present one must not be overwritten. `erasesFiles`: the files of the source are about to go. Throws a NotSaved or another TribError.
+ * Makes the target write a snapshot if it has save points and no append only file. If it has that file, waits until it
+ * is complete and synced. `keepsSnapshot`: the existing snapshot must not be overwritten. `erasesFiles`: the files of
+ * the source are about to be emptied. Throws a NotSaved or another TribError.
  */
 export function saveTarget(
   target: NodeClient,

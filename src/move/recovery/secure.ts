@@ -43,7 +43,8 @@ const replicasWithinMs = 200;
  * others follow when their move continues, right before the source redirects clients. Throws a TribError.
  */
 export async function putBack(step: PutBack, context: MoveContext): Promise<Outcome> {
-  // The review judges all failed targets at once, and would leave those of the later steps to another run.
+  // Allow this for all put-back steps of the plan. The review judges all failed targets at once, and would otherwise
+  // leave those of the later steps to another run.
   for (const { legIds } of [step, ...stepsOf(context.plan.steps, 'put-back')])
     for (const id of legIds) context.journal.allowPutBack(id);
   await reviewTargets(context, 'finished');
@@ -179,7 +180,7 @@ async function areCancelled(
   );
 }
 
-/** Returns the inventory of a master that a restart would cost keys, or nothing if it has an append only file. */
+/** Returns the inventory of a master that would lose keys in a restart, or none if it has an append only file. */
 async function volatileHoldingOf(node: NodeRef, { pool }: MoveContext): Promise<MasterInventory[]> {
   const client = pool.at(node);
   const [info, lines] = await Promise.all([client.info(), fetchNodes(client)]);
@@ -289,7 +290,10 @@ async function save(
   }
 }
 
-/** Throws a TribError if a node that the plan resets may have files. They are the only ones with the moved keys. */
+/**
+ * Throws a TribError if a node that the plan resets may have data files. The target has not saved, so only those files
+ * have the moved keys on disk.
+ */
 async function refuseToEraseFiles(
   target: NodeRef,
   cause: NotSaved,
@@ -298,7 +302,7 @@ async function refuseToEraseFiles(
   const leaving = stepsOf(plan.steps, 'reset').map(({ node }) => node);
   const mayHaveFiles = async (node: NodeRef): Promise<boolean> => {
     const client = pool.at(node);
-    // A node that has followed its last slot replaces its files by a copy of its new master anyway.
+    // A node that became a replica when it lost its last slot overwrites its files with its master's data anyway.
     const masterId = (await fetchOwnNode(client))?.masterId ?? node.id;
     if (!leaving.some(({ id }) => id === masterId)) return false;
     const [info, settings] = await Promise.all([client.info('persistence'), askSettings(client, ['save'])]);

@@ -172,7 +172,7 @@ export async function applyPlan(
   await refuseOtherCluster([{ address: plan.seed }, ...nodesInPlan(plan)], nameOfFile(file), session);
   const runner = new Runner(session, {
     output: await outputOf(plan, recoversAll),
-    // The journal of a move stands for its plan, but is none.
+    // A journal (.evidence) can stand in for the plan of its move, but it is not a plan file.
     planOrigin: file.endsWith('.evidence') ? undefined : { file, plan },
     flags,
     question: 'Do you want to run this plan?',

@@ -29,10 +29,13 @@ const outputs: Record<PlanOperation, () => Promise<{ output: Output }>> = {
 
 const noSteps = 'The plan has no steps, so there is nothing to do.';
 
-/** `isResumed`: a plan without steps then stands for a journal, whose keys are checked. */
+/**
+ * Returns the texts for running a saved plan. With `isResumed`, a plan without steps stands for a
+ * journal, whose keys are checked.
+ */
 export async function outputOf(whole: Plan, isResumed: boolean): Promise<Output> {
   const { output } = await outputs[whole.operation]();
-  // The words of its operation would describe the cluster of the time when the plan was made.
+  // Use a neutral text, because that of the operation would describe the cluster as it was when the plan was made.
   if (whole.steps.length === 0 && !isResumed)
     return {
       countsMoves: output.countsMoves ?? false,

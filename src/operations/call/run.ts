@@ -90,7 +90,7 @@ export function call(options: CallOptions): AsyncGenerator<TribEvent, void> {
     show();
     const ok = (await all).every(Boolean);
     const mayChange = !options.dryRun && wanted.length > 0 && !isReport(options.command);
-    // A read of a key gets MOVED from the other masters, which is no refused change.
+    // A read of a key gets MOVED from all masters but its owner. That must not count as a refused change.
     const changed = mayChange && (ok || !(await isHarmless(pool, answering, options.command)));
     yield { ...finishedWithoutMoves('call', ok, elapsedMs()), changed };
   });

@@ -62,7 +62,8 @@ export async function* checkTopology(
     ? await survey(pool, options.seeds, checkedParts)
     : surveyed;
   const topology = yield* withAllZones(pool, withVolumes(latest, options.separateVolumes), options);
-  // The other findings of a cluster that runs twice mix both copies, and no repair can end them.
+  // If two servers share a node ID, report only that. The other findings would mix both clusters, and
+  // no repair could end them.
   const twins = await twinFindings(pool, topology, options.seeds);
   const confirmed = twins.length > 0 ? twins : await confirmedFindings(context, topology, options.seeds);
   // `watch` shares the other findings, but keeps its connections and would not see a renewed certificate.

@@ -24,7 +24,10 @@ import { runIdOf } from '../../protocol/text/history.ts';
 /** An announced address may lead nowhere from this machine, which must not hold up a check for long. */
 const timeoutMs = 500;
 
-/** Asks no node if each has answered at the only address that is listed for it. */
+/**
+ * Returns the findings for node IDs that two servers use. It sends no request if each node has answered at the only
+ * address that is listed for it.
+ */
 export async function twinFindings(
   pool: ClientPool,
   topology: Topology,
@@ -32,7 +35,7 @@ export async function twinFindings(
 ): Promise<Finding[]> {
   const views = viewsOf(topology);
   const witnesses = distinctViews(views);
-  // This pool knows no detours, so each address leads where it would lead a client.
+  // This pool has not learned any forwarded addresses, so it reaches the same servers as a client would.
   const direct = new ClientPool(
     { ...pool.options, retryTimeoutMs: 0, connectTimeoutMs: timeoutMs },
     pool.clock,
@@ -64,7 +67,10 @@ export async function twinFindings(
   return [{ ...finding('duplicate-id', 'error', message, pairs), remedies, cure: remedies }];
 }
 
-/** The operator may have named both servers. */
+/**
+ * Asks the seeds that are not known members for their IDs, because the operator may have named
+ * both servers with one ID.
+ */
 async function otherSeeds(
   direct: ClientPool,
   seeds: readonly Address[],

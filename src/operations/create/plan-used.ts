@@ -186,7 +186,7 @@ function keepCluster(member: ClusterNode, topology: Topology, { addresses, file 
   const repairs = outside.length === 0 ? repairsOf(topology, addresses) : [];
   if (repairs.length > 0) return [cause, ...repairs];
   if (outside.length === 0 || outside.some(describeUse)) {
-    // Only its own address shows a node that the members have forgotten.
+    // `check` sees a node that the members have forgotten only if it gets that node's address.
     const forgotten = outside.filter(({ view }) => settledLineIn(view, member.id));
     return [cause, say`To see it: ${advice`trib check ${[member, ...forgotten].map(nameOfNode).join()}`}`];
   }

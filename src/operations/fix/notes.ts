@@ -83,7 +83,7 @@ export async function refusalNotes(pool: ClientPool, topology: Topology): Promis
   return (await Promise.all(notes)).flat();
 }
 
-/** For open slots whose target may have failed, unless this machine has the journal of their move. */
+/** Returns the notes about open slots whose target may have failed, unless this machine has the journal of their move. */
 export function unknownLossNotes(plan: Plan, topology: Topology, context: Context): TribEvent[] {
   // A former source imports the slots of its old copies, which have their own warnings.
   const moving = SlotSet.fromRanges(

@@ -131,7 +131,10 @@ export function importKeys(
   });
 }
 
-/** `others`: the databases that are left out although the operator has chosen none. Throws a TribError. */
+/**
+ * Chooses the databases to import. `others` are those that are left out although --from-db was not
+ * given. Throws a TribError.
+ */
 async function chooseDatabases(
   found: readonly DatabaseKeys[],
   masters: readonly NodeClient[],

@@ -15,12 +15,12 @@ export function beginsWithKey([first, second]: readonly string[]): boolean {
   if (second === undefined) return true;
   const [, prefix, number] = /^([^,]*:)(\d+)$/.exec(first) ?? [];
   if (prefix === undefined) return false;
-  // Servers do not listen on the ports of the system, except behind a gateway for TLS.
+  // Servers do not listen on ports below 1024, except on 443 behind a TLS gateway.
   const isNoPort = Number(number) < 1024 && Number(number) !== 443;
   return isNoPort || second.replace(/\d+$/, '') === prefix;
 }
 
-/** Adds the other reading of the first word to an error of the connection to it. */
+/** Adds a hint to a connection error that the first word may have been meant as a key. */
 export function withKeyHint(error: unknown, first: string): unknown {
   if (!(error instanceof TribError) || error.code !== 'connect' || namesCluster(first)) return error;
   const other = `If ${foreign(first)} is a key, name the cluster before it, even if TRIB_CLUSTER is set.`;

@@ -96,7 +96,10 @@ async function* spread(start: Start, context: Context & ZonedOptions): AsyncGene
   yield* runRequest({ ...start, plan, remarks }, context);
 }
 
-/** The replicas that the earlier run has barred from elections may still move, because that setting is not the operator's. */
+/**
+ * Returns the topology without the `nofailover` flags that the earlier run has set. Those replicas may still move,
+ * because the operator did not choose that setting.
+ */
 function withoutBars({ projected, earlier }: Start): Topology {
   const barred = idsOf(barredBy(earlier?.saved, projected));
   const nodes = projected.nodes.map((node) =>
@@ -105,7 +108,7 @@ function withoutBars({ projected, earlier }: Start): Topology {
   return barred.length === 0 ? projected : { ...projected, nodes };
 }
 
-/** Throws a TribError ("failed") unless the replicas are spread. It has no remarks. */
+/** Throws a TribError ("failed") unless the replicas are spread. Otherwise it returns no events. */
 function requireSpread(after: Topology): TribEvent[] {
   if (!canSpread(after) || spreadingMoves(after).length === 0) return [];
   throw new TribError(

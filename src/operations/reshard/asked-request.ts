@@ -77,7 +77,7 @@ export class AskedRequest {
   async #ask(topology: Topology, idOf: MasterIdOf, unfinished?: ReshardPlan): Promise<SlotsRequest> {
     const [asker, options, { ranges, ...given }] = [this.#asker, this.#options, this.#typed];
     const lacksNode = given.targetId === undefined || (ranges ?? given.sourceIds) === undefined;
-    // Prompts offer the masters themselves, and a pipe has them in the lines of the check.
+    // List the masters, unless prompts offer them, or a pipe already has them in the output of the check.
     if (lacksNode && this.#session.isTerminal && !asker.hasPrompts)
       this.#session.print(...masterLines(topology));
     if (ranges !== undefined) {

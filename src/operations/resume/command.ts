@@ -139,7 +139,7 @@ function closeFinished(
   return reported[0];
 }
 
-/** Returns true if there is such a file. */
+/** Warns of each saved plan that cannot be read. Returns true if there is one. */
 function warnOfUnreadable(savedPlans: SavedPlans, session: Session): boolean {
   const files = savedPlans.unreadable();
   for (const file of files)

@@ -10,8 +10,8 @@ import { runsOn } from '../../sync/hand-over.ts';
 type Normal = Ends['scope']['selection'];
 
 /**
- * Returns the job ID of the sync that follows with the same sides, keys and state folder. Throws a TribError ("unsafe")
- * if one follows with another selection that may share keys with this one.
+ * Returns the job ID of the following sync that has the same source, target, keys and state folder. Throws a TribError
+ * ("unsafe") if a following sync has another selection that may overlap this one.
  */
 export async function findPredecessor(step: SyncKeys, ends: Ends): Promise<string | undefined> {
   if (step.until !== 'cutover') return undefined;
@@ -20,7 +20,7 @@ export async function findPredecessor(step: SyncKeys, ends: Ends): Promise<strin
     if (!mayShareKeys(scope.selection, ends.scope.selection)) continue;
     const isRunning = await runsOn(ends.target, jobId);
     const isSame = ends.scope.isSameAs(scope.selection) && functions === step.functions;
-    // During its first copy, the lock refuses the same selection.
+    // Skip a sync that is still in its first copy, because its lock refuses this run anyway.
     if (isSame && !hasCopied) continue;
     if (isSame && !step.startOver && isRunning !== false) predecessor = jobId;
     else if (isRunning && isSame)

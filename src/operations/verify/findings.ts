@@ -11,7 +11,10 @@ import {
 } from '../../transfer/copy-difference.ts';
 
 const maxNames = 10_000;
-/** A full list still takes this many names of each kind, so that a frequent kind cannot hide a rare one. */
+/**
+ * Each kind of difference gets this many names even if the list is full, so that a frequent
+ * kind cannot hide a rare one.
+ */
 export const examplesOfKind = 5;
 
 type Kind = DataDifference['kind'];

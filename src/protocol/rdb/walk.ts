@@ -65,7 +65,7 @@ export interface WalkOptions {
   readonly checksum: boolean;
   /** Read files of unknown versions, as far as their types and opcodes are known. */
   readonly anyVersion?: boolean;
-  /** The size of the file, if it is known. A value that claims to end behind it is refused before its bytes are held. */
+  /** The size of the file, if known. A value whose length reaches past the end is refused before it is buffered. */
   readonly fileBytes?: number | undefined;
 }
 

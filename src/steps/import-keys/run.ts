@@ -36,7 +36,8 @@ const scanCount = 1000;
 export async function importKeys(step: ImportKeys, context: MoveContext): Promise<Outcome> {
   const { masters } = step;
   const { pool } = context;
-  // The source deletes its keys, so the masters save at the end of the run, also what an earlier run has sent.
+  // The source deletes its keys, so all masters must save at the end of the run. That also covers the keys
+  // that an earlier run has sent.
   if (!step.copy) context.journal.addEarlierTargets(...masters);
   const sources = poolOfSource(pool, context);
   try {

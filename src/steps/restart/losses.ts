@@ -19,13 +19,14 @@ const longTtlMs = 60_000;
 /** What a master had just before its restart. */
 export interface Farewell {
   readonly info: InfoFields;
-  /** How many of its keys without a time to live clients may still have removed, or given one. */
+  /** How many keys without a time to live may be missing, because clients may have deleted them or set an expiry. */
   readonly excused: number;
 }
 
 /**
- * No command shows whether a password is in the files of a node, so only its restart does. Throws a TribError ("failed")
- * if it is open now. `isEarlier`: an earlier run has restarted it, and the operator may since have opened all nodes.
+ * Throws a TribError ("failed") if the node has returned without its password. Only a restart shows that, since no
+ * command reports whether a password is in a node's files. `isEarlier`: an earlier run has restarted the node, and the
+ * operator may have removed the password from all nodes since.
  */
 export function refuseOpenNode({ hadPassword }: Restart, observer: Observer, isEarlier: boolean): void {
   const { node, name, topology } = observer;
@@ -38,7 +39,10 @@ export function refuseOpenNode({ hadPassword }: Restart, observer: Observer, isE
   });
 }
 
-/** `earlier`: its INFO with the statistics of commands from before its save. Undefined if the node does not tell. */
+/**
+ * Reads what a master has just before its restart. `earlier` is its INFO from before its save, with command statistics.
+ * Returns undefined if either INFO is unavailable.
+ */
 export async function lastLook(
   earlier: InfoFields | undefined,
   observer: Observer,
@@ -51,7 +55,10 @@ export async function lastLook(
   return { info, excused };
 }
 
-/** Without `earlier`, it judges the time since the start of the server. Expiry does not count. */
+/**
+ * True if clients may have deleted keys or set expiries since `earlier`, or without it since the server started. Keys
+ * that have expired do not count.
+ */
 async function mayHaveRemoved(
   before: Counters,
   earlier: InfoFields | undefined,
@@ -65,8 +72,9 @@ async function mayHaveRemoved(
 }
 
 /**
- * Throws a TribError ("failed") if keys are missing that neither clients nor expiry explain. Clients that delete keys
- * explain less than half of them. `keysBefore`: those without a time to live.
+ * Throws a TribError ("failed") if keys are missing that neither clients nor expiry explain. If half of the
+ * keys or more are missing, deletions by clients do not count as an explanation. `keysBefore` counts only
+ * keys without a time to live.
  */
 export async function refuseLoss(
   keysBefore: number,
@@ -108,7 +116,10 @@ function loadedIn(info: InfoFields): number {
   return count('loaded') + count('expired');
 }
 
-/** The count of loaded keys does not include those of an append only file. */
+/**
+ * True if the node has loaded less than half of its keys, although their times to live are long. It applies only
+ * without an append only file, whose keys INFO does not count as loaded.
+ */
 function lacksExpiringKeys(before: InfoFields, now: InfoFields): boolean {
   const ttlMs = Number(/\bavg_ttl=(\d+)/.exec(before.get('db0') ?? '')?.[1]);
   const half = infoKeyCount(before) / 2;

@@ -188,7 +188,7 @@ function refuseNewIdentity({ topology, name, node }: Observer): void {
 }
 
 interface Before {
-  /** Those without a time to live. */
+  /** The number of keys without a time to live. */
   readonly keys: number;
   readonly farewell?: Farewell | undefined;
   /** An earlier run has restarted the node. */

@@ -33,8 +33,8 @@ export interface PromotionRequest {
 }
 
 /**
- * Returns the new master. Throws a TribError, also if writes may be lost, except with `force`. Writes continue if
- * nothing was promoted, and nothing can be any more.
+ * Promotes a replica, and returns the new master. Throws a TribError if that fails or, without `force`, if writes may be
+ * lost. After a failure, writes resume if no replica was promoted and none can still be.
  */
 export async function promote(
   watched: WatchedMaster,

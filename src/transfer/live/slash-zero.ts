@@ -44,8 +44,8 @@ export function isZeroOpen({ namesZero, fromDb, onlyDb0, toDb }: Selection & Typ
 }
 
 /**
- * The database of the target, if a URL names `named`. A /0 without a database of the source chooses none. It may only be
- * part of an application's URL, so it must not decide where a sync back puts its keys.
+ * Returns the target's database, given the one in its URL. A /0 chooses none unless the source has a database too. It
+ * may just be part of an application's URL, so it must not decide where a sync back puts its keys.
  */
 export function targetDatabase(
   named: number | undefined,

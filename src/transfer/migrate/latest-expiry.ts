@@ -22,12 +22,15 @@ const safeExpiry = String(INT64_MAX - dayMs);
 export class LatestExpiries {
   readonly #asking: readonly Command[];
   readonly #usesScript: boolean;
-  /** From Redis 7.0 on, the server keeps an expiry that a client has set meanwhile. */
+  /**
+   * The options of PEXPIREAT, from Redis 7.0 on, that keep it from overwriting an expiry that a
+   * client has set meanwhile.
+   */
   readonly #conditions: readonly string[];
   readonly #pace: StepContext['pace'];
   #asks: boolean;
 
-  /** `imports`: the source has the keys in slots that it imports. */
+  /** `imports` is true if the keys are in slots that the source is importing, so that commands need ASKING. */
   constructor(info: InfoFields, imports: boolean, pace: StepContext['pace']) {
     this.#asking = imports ? [['ASKING']] : [];
     this.#usesScript = crashesAtExpiry(info);

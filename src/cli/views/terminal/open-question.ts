@@ -6,7 +6,7 @@
 let isOpen = false;
 let stopSpinner: (() => void) | undefined;
 
-/** Returns false during a question. Otherwise the next question calls `stop`. */
+/** True if a spinner may run, because no question is open. Registers `stop`, which the next question calls. */
 export function maySpin(stop: () => void): boolean {
   stopSpinner = stop;
   return !isOpen;

@@ -29,7 +29,10 @@ const namedCommand = String.raw`trib [a-z-]+(?: (?:--|"|HOST:PORT)\S*)+`;
 
 const words = new RegExp(`${namedCommand}|\\S+`, 'g');
 
-/** Splits a line into the parts that are not broken. A command has what follows it without a space as its `tail`. */
+/**
+ * Splits a line into words, between which it may wrap. A command is one word, and its `tail` is the text that follows
+ * it without a space, such as a full stop.
+ */
 function wordsOf(line: Line): { word: string; tail?: string }[] {
   return line.flatMap((piece, at) => {
     const next = line[at + 1];
@@ -111,7 +114,7 @@ function withoutMark(line: Text): Text {
 
 export type Style = Pick<Session, 'isTerminal' | 'width' | 'paint' | 'signs' | 'names'>;
 
-/** A message that begins with the sign of its kind. A terminal gets its lists in short. */
+/** Formats a message that begins with the symbol of its kind. On a terminal, long lists are shortened. */
 export function notice(kind: Mark, text: Text, session: Style, indent = 0): string[] {
   if (!session.isTerminal) return plainText(labelled(kind, text)).split('\n');
   const lines = eachLine(withNames(kind, withShortLists(text, session.width - indent), session));
