@@ -77,7 +77,7 @@ export function judgeLastingKeys(observed: Observations, mayHaveGotExpiry: boole
   if (lacking <= (mayHaveGotExpiry ? maxGivenExpiry : 0)) return { is: 'complete' };
   const verdict = judgeKeys({
     ...observed,
-    // The evictions on the sources and the expiries of other keys are no deletions that could explain these.
+    // The servers do not count deletions by the kind of key, so one of a cached key would explain these too.
     sinceAcknowledged: undefined,
     removals: { ...removals, isBound: removals.isBound && !mayHaveGotExpiry },
   });
