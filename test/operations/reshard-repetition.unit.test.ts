@@ -3,15 +3,19 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
+import { unmovedSlots } from '../../src/cli/runs/left-of-plan.ts';
+import { meaningOf, runsIn, unfinishedIn } from '../../src/cli/runs/meaning-of-run.ts';
 import type { RepeatableLine } from '../../src/cli/runs/repetition.ts';
 import { answerTo, refuseFileAfterLoss } from '../../src/cli/runs/repetition.ts';
 import { SavedPlans } from '../../src/cli/runs/saved-plans.ts';
+import type { Topology } from '../../src/cluster/model/topology.ts';
+import { systemClock } from '../../src/core/clock.ts';
 import { rendered } from '../../src/core/render.ts';
 import { planReshard } from '../../src/operations/reshard/plan.ts';
 import { planRange } from '../../src/operations/reshard/plan-range.ts';
 import { isSameRequest } from '../../src/operations/reshard/same-request.ts';
 import { defaultMoveOptions as options, type Plan, plainPlan } from '../../src/plan/plan.ts';
-import { planData } from '../../src/plan/plan-file.ts';
+import { parsePlan, planData, serialisePlan } from '../../src/plan/plan-file.ts';
 import { withShards } from '../../src/plan/shards.ts';
 import { tempDir } from '../helpers/data/temp-dirs.ts';
 import { changed, move, range, ref } from '../helpers/fakes/plans.ts';
@@ -23,11 +27,35 @@ const before = clusterOf(threeMasters);
 const done = clusterOf(mastersWith('100-5460', '5461-10922', '0-99 10923-16383'));
 const elsewhere = clusterOf(mastersWith('100-5460', '0-99 5461-10922', '10923-16383'));
 const reshard = planReshard(before, request(3, 100, [1]));
+const count = (from: number[] | 'all', slots = 100) => request(3, slots, from);
 const ranged = (slots: string) => ({ ranges: range(slots), targetId: idOf(3), options });
 
 describe('A saved plan is one of the same reshard', () => {
   /** Earlier releases saved only the steps. */
   const stepsOnly = ({ from: _from, ranges: _ranges, ...plan }: typeof reshard): Plan => plan;
+
+  it.each([
+    ['the same source', count([1]), count([1]), true, true],
+    ['another order', count([1, 2]), count([2, 1]), true, true],
+    ['all, by name', count('all'), count([1, 2]), true, true],
+    ['a source without a share', count([1, 2], 1), count([1, 2], 1), true, true],
+    ['one more source', count([1]), count([1, 2]), false, false],
+    ['all in place of one', count([1]), count('all'), false, false],
+    ['one in place of all', count('all'), count([1]), false, false],
+    ['another count', count([1]), count([1], 99), false, false],
+    ['another target', count([1]), { ...count([1]), targetId: idOf(2) }, false, false],
+    ['the same range', ranged('0-99'), ranged('0-99'), true, true],
+    ['a longer range', ranged('0-99'), ranged('0-100'), false, false],
+    ['a shorter range', ranged('0-99'), ranged('0-98'), false, false],
+    ['a range after a count', count([1]), ranged('0-99'), false, true],
+    ['a count after a range', ranged('0-99'), count([1]), false, true],
+  ])('for %s', (_, first, second, isSame, isSameBySteps) => {
+    const plan = 'ranges' in first ? planRange(before, first) : planReshard(before, first);
+    const found = [plan, stepsOnly(plan)].map((one) =>
+      isSameRequest(second, parsePlan(serialisePlan(one)), before),
+    );
+    expect(found).toEqual([isSame, isSameBySteps]);
+  });
 
   it('only if it is a reshard that moves slots', () => {
     const others = [
@@ -35,11 +63,6 @@ describe('A saved plan is one of the same reshard', () => {
       { ...reshard, steps: [] },
     ];
     expect(others.map((plan) => isSameRequest(request(3, 100, [1]), plan, before))).toEqual([false, false]);
-  });
-
-  it('not if one names a range and the other a count, or if the range is shorter', () => {
-    expect(isSameRequest(ranged('0-99'), reshard, before)).toBe(false);
-    expect(isSameRequest(ranged('0-98'), planRange(before, ranged('0-99')), before)).toBe(false);
   });
 
   it('with slots that the target had already, if the plan has named them or has only steps', () => {
@@ -91,12 +114,12 @@ describe('A saved plan is one of the same reshard', () => {
 });
 
 /** Saves the plan of a run that has ended. */
-function saved(plan: Plan, days = 0) {
+function saved(plan: Plan, days = 0, fields = {}) {
   const plans = new SavedPlans({ XDG_STATE_HOME: tempDir() });
   const time = new Date(Date.now() - days * 86_400_000).toISOString().replaceAll(/[:.]/g, '-');
   const file = join(`${plans.dir}`, `${time}.99999999..${plan.operation}.json`);
   mkdirSync(`${plans.dir}`);
-  writeFileSync(file, JSON.stringify({ ...planData(plan), words: ['same'] }));
+  writeFileSync(file, JSON.stringify({ ...planData(plan), words: ['same'], ...fields }));
   const answer = (asked: RepeatableLine = {}, now = before) =>
     answerTo({ words: ['same'], ...asked }, now, testPool(), plans);
   return { plans, file, answer };
@@ -168,6 +191,70 @@ describe('A repeated command', () => {
       is: 'first-run',
       warning: expect.any(String),
     });
+  });
+});
+
+describe('An earlier reshard', () => {
+  const clusters = {
+    'half done': clusterOf(mastersWith('50-5460', '5461-10922', '0-49 10923-16383')),
+    done,
+    'beside another move': clusterOf(mastersWith('50-5461', '5462-10922', '0-49 10923-16383')),
+    'moved elsewhere': elsewhere,
+  };
+
+  it.each([
+    ['half done', 0, 'a kill', 'repetition', 1],
+    ['half done', 30, 'a kill', 'first-run', 1],
+    ['half done', 30, 'an error', 'repetition', 1],
+    ['beside another move', 0, 'a kill', 'first-run', 1],
+    ['beside another move', 0, 'an error', 'repetition', 1],
+    ['moved elsewhere', 0, 'an error', 'unfinished-run', 1],
+    ['done', 0, 'a kill', 'repetition', 0],
+    ['done', 30, 'a kill', 'first-run', 0],
+    ['done', 30, 'an error', 'repetition', 0],
+    ['done', 30, 'a loss', 'keys-lost', 0],
+    ['done', 0, 'a doubt', 'keys-in-doubt', 0],
+    ['moved elsewhere', 30, 'a loss', 'keys-lost', 0],
+  ] as const)('%s, begun %i days ago, after %s: %s', async (state, days, end, expected, mentions) => {
+    const { plans, file, answer } = saved(reshard, days, { otherSlots: unmovedSlots(reshard, before) });
+    const losses = end === 'an error' ? [] : [{ isLost: end === 'a loss', message: 'Gone.', parts: [] }];
+    if (end !== 'a kill') plans.noteFailure(file, losses, losses.length > 0);
+    const now = clusters[state];
+    const isSame = (other: Plan) => isSameRequest(count([1]), other, now);
+    const answered = await answer({ isSame, isCumulative: true }, now);
+    const said = answered.is === 'refuse' ? answered.error.reason : answered.is;
+    expect([said, unfinishedIn(now, plans).length]).toEqual([expected, mentions]);
+  });
+});
+
+describe('A reshard from node 1 to node 3 that was stopped', () => {
+  const plan = planReshard(clusterOf(threeAndThree), count([1]));
+  const hourMs = 3_600_000;
+
+  function meaningIn(topology: Topology, ageMs = hourMs) {
+    const savedPlans = new SavedPlans({ XDG_STATE_HOME: tempDir() });
+    const runs = runsIn(topology, [{ file: 'reshard.json', plan, begunMs: systemClock.nowMs() - ageMs }]);
+    return runs.map((run) => meaningOf(run, savedPlans));
+  }
+
+  it('is to be continued if a replica has replaced its source', () => {
+    const members = [
+      { number: 1, replicaOf: 4, epoch: 7 },
+      { number: 4, slots: '0-5460', epoch: 7 },
+      ...threeAndThree.filter(({ number }) => number !== 1 && number !== 4),
+    ];
+    expect(meaningIn(clusterOf(members))).toEqual([{ is: 'to-continue' }]);
+  });
+
+  it('is abandoned after a day', () => {
+    expect(meaningIn(clusterOf(threeAndThree), 23 * hourMs)).toEqual([{ is: 'to-continue' }]);
+    expect(meaningIn(clusterOf(threeAndThree), 25 * hourMs)).toEqual([{ is: 'abandoned', neglect: 'old' }]);
+  });
+
+  it('is not abandoned while one of its slots is open', () => {
+    const open = mastersWith(`0-5460 [0->-${idOf(3)}]`, '5461-10922', `10923-16383 [0-<-${idOf(1)}]`);
+    const topology = clusterOf([...open, ...threeAndThree.slice(3)]);
+    expect(meaningIn(topology, 25 * hourMs)).toEqual([{ is: 'to-continue' }]);
   });
 });
 
