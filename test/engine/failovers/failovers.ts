@@ -1,5 +1,5 @@
 /** Kills masters in the middle of an operation, which must go on with their replicas and lose no confirmed write. */
-import { deepEqual, equal, ok } from 'node:assert/strict';
+import { deepEqual, equal, ok, rejects } from 'node:assert/strict';
 import { messageOf } from '../../../src/core/errors.ts';
 import type { Random } from '../../../src/core/random.ts';
 import * as library from '../../../src/index.ts';
@@ -84,7 +84,11 @@ const stories = {
       layout: { masters: 3, replicas: 1, nodes },
       moveOptions: options,
     });
-    await during(applying, bothEnds(scene, random, 1092));
+    // All slots move, but the file names the dead nodes too.
+    await rejects(
+      during(applying, bothEnds(scene, random, 1092)),
+      /The steps are done, but .*\n.* does not answer/,
+    );
     deepEqual(countsIn(await scene.finish()), [3277, 6553, 6554]);
   },
 
@@ -136,7 +140,7 @@ export const failovers: Scenario = {
   async run(world, seed) {
     const title = titles[seed % titles.length] as Title;
     world.log(title);
-    // Clients write without rest, so their cost grows with the speed of the network.
+    // Clients hardly rest, so their cost grows with the speed of the network.
     world.network.quality = { latencyMs: world.pick([2, 4]), late: 0, split: world.pick([0, 50]) };
     await tell(title, 'bundled', world.random);
     return {};

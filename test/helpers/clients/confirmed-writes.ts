@@ -9,6 +9,9 @@ import { messageOf } from '../../../src/core/errors.ts';
 import { keySlot } from '../../../src/protocol/slots/key-slot.ts';
 import { RawConnection } from './raw-connection.ts';
 
+/** Without a rest after each write, the writers take a whole core from the servers and from trib. */
+const restMs = 3;
+
 /** A client that follows redirections and retries on any node. */
 class Client {
   readonly #ports: readonly number[];
@@ -112,6 +115,7 @@ export function startWriters(ports: readonly number[], tags: readonly string[], 
       } catch {
         // No reply, so the write is not acknowledged.
       }
+      await pause(restMs);
     }
     client.close();
   };

@@ -26,8 +26,8 @@ export interface Traffic {
 
 const defaultKey = (worker: number, index: number): string => `traffic:${worker}:${index}`;
 
-/** Rest of a worker after each write. Without it, the clients take a whole core from the servers and from trib. */
-const restMs = 2;
+/** Rest of a worker after each write. With a shorter one, eight workers take most of a core from the servers and trib. */
+const restMs = 6;
 
 const maxAttemptsPerCommand = 5;
 
