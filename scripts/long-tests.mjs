@@ -65,7 +65,7 @@ const searches = {
   installs: {
     does: 'installs trib in a new project, from npm pack and from git, and runs test runners and TypeScript there',
     env: { TRIB_INSTALLS: 'all' },
-    vitest: ['test/e2e/released/user-project.'],
+    vitest: ['test/e2e/stability/user-project.'],
   },
   kubernetes: {
     does: 'takes the StatefulSet of examples/kubernetes.yaml through its events, on pods that are network namespaces',
@@ -128,7 +128,7 @@ const searches = {
     does: 'installs early patch levels of Redis and Valkey, and runs every command on a cluster of each',
     install: ['--early'],
     env: { TRIB_PATCHES: 'early' },
-    vitest: ['--project', 'servers', 'test/e2e/releases/'],
+    vitest: ['--project', 'servers', 'test/e2e/every-command/'],
   },
   rdb: {
     does: 'damages each byte of payloads of every type',

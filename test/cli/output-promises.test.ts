@@ -2,8 +2,8 @@
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { commands as all } from '../../src/operations/index.ts';
-import { commands, type Scene, type Use } from '../e2e/networks/commands.ts';
-import { withScene } from '../e2e/networks/plain-scene.ts';
+import { commands, type Scene, type Use } from '../e2e/every-command/commands.ts';
+import { withScene } from '../e2e/every-command/plain-scene.ts';
 import { tempDir } from '../helpers/data/temp-dirs.ts';
 import { signalled, trib } from '../helpers/programs/run.ts';
 import { startTrib } from '../sim/world/trib.ts';

@@ -2,7 +2,7 @@
 import { join } from 'node:path';
 import { expect, it, vi } from 'vitest';
 import * as trib from '../../src/index.ts';
-import { withScene } from '../e2e/networks/plain-scene.ts';
+import { withScene } from '../e2e/every-command/plain-scene.ts';
 import { eventsOf } from '../helpers/programs/events-of.ts';
 import { until } from '../helpers/servers/servers.ts';
 import { simulated } from '../sim/world/vitest.ts';

@@ -2,9 +2,9 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, vi } from 'vitest';
-import { commandOf, type Row, runRow } from '../e2e/releases/row.ts';
-import { Site } from '../e2e/releases/site.ts';
-import { table } from '../e2e/releases/table.ts';
+import { commandOf, type Row, runRow } from '../e2e/every-command/row.ts';
+import { Site } from '../e2e/every-command/site.ts';
+import { table } from '../e2e/every-command/table.ts';
 import { needs, titleOf } from '../helpers/servers/engines.ts';
 
 const page = readFileSync(join(import.meta.dirname, '../../docs/rights.md'), 'utf8');

@@ -1,4 +1,4 @@
-/** Nodes keep real timers. test/e2e/released/project has the same for jest. */
+/** Nodes keep real timers. test/e2e/stability/project has the same for jest. */
 import { join } from 'node:path';
 import { afterEach, expect, it, vi } from 'vitest';
 import { startCluster } from '../../src/testing/index.ts';

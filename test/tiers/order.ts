@@ -6,7 +6,7 @@ import { BaseSequencer, type TestSpecification } from 'vitest/node';
  * The first runs three clusters at once for five minutes. So those up to fix-states bear load, and elections come later.
  */
 const longest = [
-  'e2e/releases/every-command.servers',
+  'e2e/every-command/releases.servers',
   'e2e/docs/examples.servers',
   'e2e/docs/commands.servers',
   'e2e/networks/every-command.engines',
@@ -20,7 +20,7 @@ const longest = [
   'engine/failovers/failover.servers',
   'e2e/moves/main-job.engines',
   'e2e/failures/crash-points.servers',
-  'e2e/versions/rolling-upgrade.servers',
+  'e2e/server-upgrades/rolling-upgrade.servers',
   'e2e/moves/workloads.servers',
   'e2e/moves/all-operations.servers',
   'operations/balance-by-load.servers',
@@ -28,7 +28,7 @@ const longest = [
   'e2e/moves/main-job.servers',
   'testing/options.servers',
   'operations/flags/simulated',
-  'house/commands',
+  'e2e/every-command/simulated',
   'sim/lives/lives',
   'sim/chaos.unit',
 ];

@@ -20,18 +20,18 @@ export const subjects: Readonly<Record<string, readonly string[]>> = {
   sync: ['sync/'],
   cli: ['cli/', 'client/', 'core/', 'e2e/networks/', 'house/'],
   node: ['e2e/apps/', 'node/', 'protocol/', 'testing/', ...within('sim', 'bus/', 'chaos', 'sentinel/')],
-  releases: within('e2e', 'packaging/', 'released/', 'releases/', 'versions/'),
+  releases: within('e2e', 'every-command/', 'packaging/', 'server-upgrades/', 'stability/'),
   docs: ['e2e/docs/'],
 };
 
 /** `npm test` runs the unit tier and, of the bundled tier, the subject `moves` and these files, but none that is `slow`. */
 export const quick: readonly string[] = [
   // Has each command that connects. The other files have the remaining commands.
+  'e2e/every-command/',
   'house/',
   ...within('cli', 'help/', 'profiles/'),
   'operations/completion',
   'e2e/clusters/local-cluster',
-  'e2e/networks/every-command.test',
   'node/main',
   // What a move relies on.
   'client/',
@@ -129,7 +129,7 @@ export const sampled: readonly string[] = [
 
 /** After `npm test`, `.ci/run` runs the rest of the unit and bundled tiers and, of the server tier, these files. */
 export const ci: readonly string[] = [
-  ...within('e2e', 'moves/main-job', 'released/', 'releases/'),
+  ...within('e2e', 'every-command/', 'moves/main-job', 'stability/'),
   ...within('operations', 'fix.', 'rebalance', 'reshard', 'resume'),
   'move/',
   'sim/',

@@ -13,8 +13,8 @@ import { trib } from '../../helpers/programs/run.ts';
 import { type LiveCluster, startCluster } from '../../helpers/servers/clusters.ts';
 import { allEngines, allServers, describeOn, hasTurn } from '../../helpers/servers/engines.ts';
 import { startStandalone } from '../../helpers/servers/standalone.ts';
-import type { Use } from './commands.ts';
-import { commands, members, spares, withOtherKeys } from './commands.ts';
+import type { Use } from '../every-command/commands.ts';
+import { commands, members, spares, withOtherKeys } from '../every-command/commands.ts';
 
 interface Way {
   /** By the index of the node; default: the address that it announces. */

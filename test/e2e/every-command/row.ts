@@ -5,7 +5,7 @@ import { compareCopies } from '../../helpers/data/copies.ts';
 import { ownerPorts } from '../../helpers/data/dataset.ts';
 import { trib } from '../../helpers/programs/run.ts';
 import { isRedis6 } from '../../helpers/servers/engines.ts';
-import type { Use } from '../networks/commands.ts';
+import type { Use } from './commands.ts';
 import { expectNoCrashIn, runIdsOf, untilReplicated } from './health.ts';
 import type { Keys, Site } from './site.ts';
 

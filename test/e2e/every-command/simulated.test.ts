@@ -1,12 +1,12 @@
 /** Runs each command that connects once, so that `npm test` misses none, whichever other files it leaves out. */
 
 import { expect, it } from 'vitest';
-import type { Use } from '../e2e/networks/commands.ts';
-import { commands, withOtherKeys } from '../e2e/networks/commands.ts';
-import { withScene } from '../e2e/networks/plain-scene.ts';
-import { expectNothingLost } from '../helpers/data/intact.ts';
-import { trib } from '../helpers/programs/run.ts';
-import { simulated } from '../sim/world/vitest.ts';
+import { expectNothingLost } from '../../helpers/data/intact.ts';
+import { trib } from '../../helpers/programs/run.ts';
+import { simulated } from '../../sim/world/vitest.ts';
+import type { Use } from './commands.ts';
+import { commands, withOtherKeys } from './commands.ts';
+import { withScene } from './plain-scene.ts';
 
 simulated();
 

@@ -10,7 +10,7 @@ import { type LiveCluster, startCluster } from '../../helpers/servers/clusters.t
 import { describeOn } from '../../helpers/servers/engines.ts';
 import type { Standalone } from '../../helpers/servers/standalone.ts';
 import { fieldOf, startStandalone } from '../../helpers/servers/standalone.ts';
-import { connecting, members } from '../networks/commands.ts';
+import { connecting, members } from './commands.ts';
 import { added, replacement, second, tagOf } from './site.ts';
 import { countLoad, wordsOf } from './uses.ts';
 

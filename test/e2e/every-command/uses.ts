@@ -7,8 +7,8 @@ import { expectDone, run, tribScript } from '../../helpers/programs/run.ts';
 import { startTrib } from '../../helpers/programs/running-program.ts';
 import { startSupervisor } from '../../helpers/programs/supervisor.ts';
 import { until } from '../../helpers/servers/servers.ts';
-import { roleOf, type Scene, type Use } from '../networks/commands.ts';
 import { queueOf } from './applications.ts';
+import { roleOf, type Scene, type Use } from './commands.ts';
 import { fullSlots, type Site, second, tagOf } from './site.ts';
 
 type Check = (site: Site, stdout: string) => unknown;

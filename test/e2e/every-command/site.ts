@@ -12,8 +12,8 @@ import { Network } from '../../helpers/faults/network.ts';
 import { type LiveCluster, startCluster } from '../../helpers/servers/clusters.ts';
 import { isRedis6, type RealServer } from '../../helpers/servers/engines.ts';
 import { type Standalone, startStandalone } from '../../helpers/servers/standalone.ts';
-import { members, type Scene } from '../networks/commands.ts';
 import { Application } from './applications.ts';
+import { members, type Scene } from './commands.ts';
 import { loadEveryType, loadLibrary } from './data.ts';
 
 const seed = 20_261_227;

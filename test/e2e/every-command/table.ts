@@ -6,7 +6,7 @@ import { expect } from 'vitest';
 import { expectNoErrors } from '../../helpers/data/intact.ts';
 import { textsOf } from '../../helpers/servers/clusters.ts';
 import { isRedis6 } from '../../helpers/servers/engines.ts';
-import { commands, members } from '../networks/commands.ts';
+import { commands, members } from './commands.ts';
 import { loadEveryType } from './data.ts';
 import type { Exit, Row } from './row.ts';
 import { added, type Keys, replacement, type Site } from './site.ts';
