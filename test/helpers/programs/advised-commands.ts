@@ -53,7 +53,9 @@ export async function faultOf(words: readonly string[]): Promise<string | undefi
 export async function faultsOfAdvice(args: readonly string[], output: string): Promise<string[]> {
   const advised = advisedIn(output);
   // A text of several lines was taken for plain words, or was put into an ordinary template.
-  const faults = Array.from(output.matchAll(/.{0,40}(?:[a-z][.:]\\x0a[A-Za-z ]|\[object Object\])/g), String);
+  const faults = Array.from(output.matchAll(/[a-z][.:]\\x0a[A-Za-z ]|\[object Object\]/g), (found) =>
+    output.slice(Math.max(0, found.index - 40), found.index + found[0].length),
+  );
   for (const line of new Set(advised)) {
     const fault = await faultOf(wordsOfLine(line).slice(1));
     if (fault !== undefined) faults.push(`${line}: ${fault}`);
