@@ -11,7 +11,7 @@ import { stuckReaders } from '../../src/operations/clients/stuck.ts';
 import { askHotkeys, readTrackedKeys } from '../../src/operations/keys/hottest/hotkeys.ts';
 import { bytesBetween } from '../../src/operations/keys/hottest/large-commands.ts';
 import { chooseMethod } from '../../src/operations/keys/hottest/method.ts';
-import { unmeasured } from '../../src/operations/keys/hottest/run.ts';
+import { warningsAbout } from '../../src/operations/keys/hottest/run.ts';
 import { hottestLines } from '../../src/operations/keys/lines.ts';
 import { slowlogLines } from '../../src/operations/slowlog/lines.ts';
 import { SlowCommands } from '../../src/operations/slowlog/merge.ts';
@@ -192,7 +192,7 @@ it('keys --hottest names the right that it lacks', async () => {
 
 it('keys --hottest does not call a master left out whose key it shows', () => {
   const unavailable = ['a', 'b'].map((node) => ({ node, reason: 'Why.' }));
-  expect(unmeasured({ unavailable, heaviest: [{ master: 'a' }] } as never)).toMatchObject([
+  expect(warningsAbout(unavailable, [{ master: 'a' }] as never)).toMatchObject([
     { message: 'The keys of a are ranked only by bytes. Why.' },
     { message: 'b is left out. Why.' },
   ]);

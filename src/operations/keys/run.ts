@@ -16,7 +16,7 @@ import { accepted } from '../../transfer/live/read-keys.ts';
 import type { KeyName } from '../../transfer/write/entries.ts';
 import { Biggest } from './biggest.ts';
 import { maxHottest } from './hottest/hotkeys.ts';
-import { findHottest, type HottestOptions, unmeasured } from './hottest/run.ts';
+import { findHottest, type HottestOptions } from './hottest/run.ts';
 import { listedKey } from './names.ts';
 import { maxPrefixes, Prefixes } from './prefixes.ts';
 
@@ -52,9 +52,9 @@ export function keys(options: KeysOptions): AsyncGenerator<TribEvent, void> {
     context.pace?.start({ ...defaultMoveOptions, maxLoadPercent });
     const { hottest } = context;
     if (hottest !== undefined) {
-      const report = await findHottest({ ...context, hottest });
+      const { report, warnings } = await findHottest({ ...context, hottest });
       yield { type: 'keys-counted', ...report };
-      yield* unmeasured(report);
+      yield* warnings;
       yield finishedWithoutMoves('keys', !report.unavailable?.length, context.elapsedMs());
       return;
     }

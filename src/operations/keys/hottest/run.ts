@@ -44,8 +44,8 @@ type Running = Context & HottestOptions & { readonly hottest: number };
 const defaultMeasureMs = 3000;
 const monitorCost = 'MONITOR can cost a saturated master more than half of its throughput while it runs.';
 
-/** Throws a TribError. */
-export async function findHottest(context: Running): Promise<KeyReport> {
+/** Also returns a warning for each master that was not measured. Throws a TribError. */
+export async function findHottest(context: Running): Promise<{ report: KeyReport; warnings: TribEvent[] }> {
   const { pool, seeds, node, hottest, measureMs = defaultMeasureMs } = context;
   const topology = await surveyMembers(pool, seeds);
   const masters = node === undefined ? slotHolders(topology) : [await masterNamed(pool, topology, node)];
@@ -66,24 +66,24 @@ export async function findHottest(context: Running): Promise<KeyReport> {
   }
   const [byUse, byTraffic] = [found.filter((key) => !key.isTraffic), found.filter((key) => key.isTraffic)];
   const keys = hottestOf(byUse, hottest).map(hotKeyOf);
-  return {
+  const heaviest = hottestOf(byTraffic, hottest).map(heavyKeyOf);
+  const unmeasured = [...unavailable, ...measured.unavailable];
+  const report = {
     count: keys.length,
     mayRepeat: false,
     hottest: keys,
-    heaviest: hottestOf(byTraffic, hottest).map(heavyKeyOf),
+    heaviest,
     ...(method && { method }),
-    unavailable: [...unavailable, ...measured.unavailable].map((one) => ({
-      ...one,
-      reason: rendered(one.reason),
-    })),
+    unavailable: unmeasured.map((one) => ({ ...one, reason: rendered(one.reason) })),
   };
+  return { report, warnings: warningsAbout(unmeasured, heaviest) };
 }
 
 /** A master without a method can still have rows in the table of bytes. */
-export function unmeasured({ unavailable = [], heaviest = [] }: KeyReport): TribEvent[] {
-  return unavailable.flatMap((one) =>
+export function warningsAbout(unmeasured: Choice['unavailable'], heaviest: readonly HeavyKey[]): TribEvent[] {
+  return unmeasured.flatMap((one) =>
     heaviest.some(({ master }) => master === one.node)
-      ? warning(`The keys of ${one.node} are ranked only by bytes. ${one.reason}`)
+      ? warning(say`The keys of ${one.node} are ranked only by bytes. ${one.reason}`)
       : leftOut([one]),
   );
 }
