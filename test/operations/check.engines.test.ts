@@ -26,6 +26,12 @@ describeOnRedis7('trib check, info, nodes, slots and call', (redis7) => {
     await expect(live.normalise(ours)).toMatchFileSnapshot('../fixtures/transcripts/check.txt');
   });
 
+  it('check --prometheus prints nothing but metrics', async () => {
+    const lines = (await expectDone('check', seed, '--prometheus')).trimEnd().split('\n');
+    expect(lines).toContain('trib_cluster_up 1');
+    expect(lines.filter((line) => !/^(# (HELP|TYPE) )?trib_/.test(line))).toEqual([]);
+  });
+
   it('check does not report a slot that has closed since the survey', async () => {
     await live.call(0, 'CLUSTER', 'SETSLOT', 7, 'MIGRATING', live.idOf(1));
     const topology = await live.topology();

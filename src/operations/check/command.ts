@@ -44,9 +44,8 @@ export class Check extends TribCommand {
         throw error;
       });
     // With metrics, standard output has nothing else.
-    const runner = new Runner(flags.prometheus ? { ...session, isTerminal: false, write() {} } : session, {
-      output,
-    });
+    const silent = { ...session, isTerminal: false, write() {}, print() {} };
+    const runner = new Runner(flags.prometheus ? silent : session, { output });
     const searchOwners = flags['search-multiple-owners'];
     const events = check({ ...runner.options, searchOwners, judge: session.dialect?.judge });
     await runner.run(metrics?.withMetrics(events, session) ?? events);
