@@ -2,7 +2,10 @@
 
 import { replicasOf } from '../cluster/model/topology.ts';
 import { memoryOf } from '../cluster/settings/memory.ts';
+import { needsMigrate } from '../plan/plan.ts';
 import { hasAppendOnlyFile } from '../protocol/text/info.ts';
+import { hasTrait } from '../protocol/text/releases.ts';
+import { versionOf } from '../protocol/text/server-replies.ts';
 import type { Denial, Facts, Flow, Server } from './facts.ts';
 
 type Scope = Pick<Facts, 'plan' | 'topology' | 'flows'>;
@@ -18,6 +21,16 @@ export function movesToCopy(scope: Scope): Flow[] {
 export function protectedMoves(scope: Scope): Flow[] {
   const moves = movesOf(scope).filter((move) => isProtected(move, scope));
   return moves.some(({ keys }) => keys > 0) ? moves : [];
+}
+
+/** True if the move uses MIGRATE only because the plan keeps copies. */
+export function couldBeAtomic({ step, source, target }: Flow, { plan, copying }: Facts): boolean {
+  return (
+    copying !== undefined &&
+    !needsMigrate(plan.options) &&
+    step.kind === 'move-slots' &&
+    [source ?? target, target].every(({ info }) => hasTrait(versionOf(info), 'atomic-migration'))
+  );
 }
 
 /** True if the denial keeps trib from reading the copies, or from comparing them after a failure. */

@@ -3,12 +3,10 @@
 import { asAlternative, say, withFlag } from '../core/advice.ts';
 import { byteCount } from '../core/byte-count.ts';
 import { escapeKey } from '../core/escape.ts';
-import { needsMigrate } from '../plan/plan.ts';
 import type { PreflightResult } from '../plan/reports.ts';
-import { hasTrait } from '../protocol/text/releases.ts';
 import { requestLimits } from '../protocol/text/request-limit.ts';
-import { versionOf } from '../protocol/text/server-replies.ts';
 import { type Flow, isWritten } from './facts.ts';
+import { couldBeAtomic } from './protection.ts';
 import { forEach, type Rule, refused, unchecked, warning } from './rule.ts';
 
 const maxKeysNamed = 10;
@@ -17,7 +15,8 @@ export const largeKeysRule: Rule = {
   name: 'large-keys',
   reason: 'incompatible',
   holds: 'No measured key exceeds proto-max-bulk-len or client-query-buffer-limit.',
-  judge({ flows, plan, copying }) {
+  judge(facts) {
+    const { flows, plan } = facts;
     // An atomic migration and a sync send a large collection in parts.
     const mayBeSentWhole = (flow: Flow): boolean =>
       flow.way === 'atomic' ? plan.options.engine === 'auto' : isWritten(flow) && flow.way !== 'sync';
@@ -26,19 +25,11 @@ export const largeKeysRule: Rule = {
       (flow) => {
         const found = oversized(flow).slice(0, maxKeysNamed);
         if (flow.way === 'atomic') return found.map(ofFallback);
-        const isDisplaced = copying !== undefined && !needsMigrate(plan.options) && offersAtomic(flow);
-        return [...unknownLimits(flow), ...(isDisplaced ? found.map(orAtomic) : found)];
+        return [...unknownLimits(flow), ...(couldBeAtomic(flow, facts) ? found.map(orAtomic) : found)];
       },
     );
   },
 };
-
-function offersAtomic({ step, source, target }: Flow): boolean {
-  const ends = [source ?? target, target];
-  return (
-    step.kind === 'move-slots' && ends.every(({ info }) => hasTrait(versionOf(info), 'atomic-migration'))
-  );
-}
 
 function orAtomic(objection: PreflightResult): PreflightResult {
   const { outcome, message, remedies = [] } = objection;

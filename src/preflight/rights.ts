@@ -1,6 +1,7 @@
 /** Lists the commands without which a plan would stop halfway, and refuses it if a node denies one. Pure. */
 
 import { replicasOf, type Topology } from '../cluster/model/topology.ts';
+import { asAlternative, withFlag } from '../core/advice.ts';
 import { groupBy } from '../core/collections.ts';
 import { traitsOf } from '../move/protocol.ts';
 import type { Plan } from '../plan/plan.ts';
@@ -13,7 +14,7 @@ import { needsOfRules } from './compactions.ts';
 import { propagatedDeletions } from './deletions.ts';
 import { needsRewrite, savesSnapshots } from './durability.ts';
 import type { Denial, Flow, Purpose } from './facts.ts';
-import { movesToCopy } from './protection.ts';
+import { couldBeAtomic, movesToCopy } from './protection.ts';
 import { note, noteAbout, type Rule, refused, unknown, warning } from './rule.ts';
 
 export interface Need extends Right {
@@ -135,13 +136,31 @@ export const rightsRule: Rule = {
   name: 'rights',
   holds: 'The user may run the commands of the plan.',
   code: 'auth',
-  judge({ denials, plan }) {
+  judge(facts) {
+    const { denials, plan, flows } = facts;
     const needed = denials.filter(({ onlyFor }) => onlyFor === undefined);
     const alike = groupBy(needed, ({ node, why }) => `${node} ${why}`);
-    const objections = [...alike.values()].map((some) => objectionTo(some, plan));
+    const atomicHelps =
+      needed.every(isOnlyOfMigrate) &&
+      facts.copying !== undefined &&
+      flows.every((flow) => flow.way !== 'migrate' || couldBeAtomic(flow, facts));
+    const objections = [...alike.values()]
+      .map((some) => objectionTo(some, plan))
+      .map((objection) => (atomicHelps ? orWithoutCopies(objection) : objection));
     return [...objections, ...denials.flatMap(({ onlyFor }) => (onlyFor ? without(onlyFor, denials) : []))];
   },
 };
+
+function isOnlyOfMigrate({ command }: Denial): boolean {
+  return command === 'migrate' || command === 'restore-asking';
+}
+
+function orWithoutCopies(objection: PreflightResult): PreflightResult {
+  const { outcome, message, remedies = [] } = objection;
+  if (outcome !== 'refused') return objection;
+  const way = 'To move the slots atomically instead, without copies of their keys, add --no-durable.';
+  return refused(message, [...remedies, asAlternative(withFlag(way, '--no-durable'))]);
+}
 
 const effects: Readonly<Record<Purpose, string>> = {
   'atomic migration': 'the slots move with MIGRATE',

@@ -98,6 +98,20 @@ describe('The engine of a move', () => {
     expect(seen).toMatchObject({ engine: 'MIGRATE', copies: true });
   });
 
+  slowIt.each([
+    ['valkey-9.1', 'migrate', true],
+    ['valkey-9.1', 'restore-asking', true],
+    ['valkey-9.1', 'cluster|countkeysinslot', false],
+    ['valkey-8.1', 'migrate', false],
+  ] as const)('on %s without the right to %s, can be the atomic one: %s', async (version, command, can) => {
+    const { cluster, target, run } = await start({ version });
+    for (const node of cluster.all) await deny(node, command);
+    const line = ['--range=0-3', '--to', target.address, '--yes'];
+    const { code, text } = await run('reshard', ...line);
+    expect([code, text.includes('--no-durable')], text).toEqual([4, can]);
+    expect((await run('reshard', ...line, '--no-durable')).code).toBe(can ? 0 : 4);
+  });
+
   slowIt('is atomic if the slots are empty', async () => {
     const { source, target, run } = await start({ version: 'valkey-9.1' });
     const { code, text } = await run('reshard', '--range=10-13', '--to', target.address, '--yes');
