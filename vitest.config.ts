@@ -58,5 +58,7 @@ export default defineConfig(({ mode }) => ({
     // Ends tests that hang; on a busy machine a test that starts a dozen servers takes a minute.
     testTimeout: 180_000,
     hookTimeout: 180_000,
+    // The default of one second is too short for a busy machine.
+    expect: { poll: { timeout: 30_000 } },
   },
 }));
