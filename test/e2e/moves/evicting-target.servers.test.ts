@@ -29,7 +29,8 @@ describeOn(['valkey-9'], (engine) => {
     const masterPorts = await Promise.all(all.map((node) => fieldOf(node, 'master_port')));
     const replica = all[masterPorts.indexOf(live.ports[1] ?? 0)];
     const words = ['reshard', live.seed, '--range', '0', '--to', live.addresses[1] ?? '', '--allow-eviction'];
-    const move = (...flags: string[]) => expectDone(...words, '--yes', ...flags);
+    // With copies, the slots would move with MIGRATE anyway.
+    const move = (...flags: string[]) => expectDone(...words, '--no-durable', '--yes', ...flags);
     return { target, replica, move, evicted: () => fieldOf(target, 'evicted_keys') };
   }
 

@@ -34,7 +34,7 @@ describe('trib up refuses', () => {
       ['--tls', '--cert', 'x', '--key', 'x'],
       '--cert, --key and --cacert must be used together',
     ],
-    ['missing files', ['--tls', '--cert', 'x', '--key', 'x', '--cacert', 'x'], 'cannot be read'],
+    ['missing files', ['--tls', '--cert', 'x', '--key', 'x', '--cacert', 'x'], 'there is no such file'],
     ['flags for existing nodes', ['--tls', '--insecure'], 'Unknown flag: --insecure'],
   ])('%s', async (_, words, message) => {
     const ran = await trib(['up', '--port', '0', '--dir', dir, ...words], { cwd: parent });
