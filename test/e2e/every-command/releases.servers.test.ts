@@ -11,6 +11,7 @@ import {
   type RealServer,
   titleOf,
 } from '../../helpers/servers/engines.ts';
+import { addAdministrator, furtherRules } from './administrator.ts';
 import { refusedRows, runBehindHostedService } from './hosted.ts';
 import { runRow } from './row.ts';
 import { Site } from './site.ts';
@@ -27,12 +28,12 @@ let lastStart: Promise<unknown> = Promise.resolve();
 async function runTable(
   engine: RealServer,
   { onTestFinished }: TestContext,
-  disguise?: (site: Site) => Promise<void>,
+  prepare?: (site: Site) => Promise<void>,
 ): Promise<void> {
   const starting = lastStart.then(() => Site.start(engine, onTestFinished));
   lastStart = Promise.allSettled([starting]);
   const site = await starting;
-  await disguise?.(site);
+  await prepare?.(site);
   let keys = await site.keys();
   for (const row of table) {
     keys = await runRow(site, row, keys).catch((cause) => {
@@ -45,7 +46,12 @@ for (let lane = 0; lane < lanes; lane++)
   describe.concurrent('No command harms a server, a key or an application', () => {
     for (const engine of servers.filter((_, index) => index % lanes === lane)) {
       const options = { ...needs(engine), timeout: 600_000, concurrent: false };
-      it(`on ${titleOf(engine)}`, options, (test) => runTable(engine, test));
+      const rule = furtherRules[engine];
+      if (rule === undefined) it(`on ${titleOf(engine)}`, options, (test) => runTable(engine, test));
+      else
+        it(`on ${titleOf(engine)}, as the documented administrator`, options, (test) =>
+          runTable(engine, test, (site) => addAdministrator(site, rule)),
+        );
       if (inject('mode') === 'ci') continue;
       if (engine === 'redis-8.8')
         it('on a server that is newer than trib', options, (test) =>

@@ -5,6 +5,7 @@ import { compareCopies } from '../../helpers/data/copies.ts';
 import { ownerPorts } from '../../helpers/data/dataset.ts';
 import { trib } from '../../helpers/programs/run.ts';
 import { isRedis6 } from '../../helpers/servers/engines.ts';
+import { asAdministrator } from './administrator.ts';
 import type { Use } from './commands.ts';
 import { expectNoCrashIn, runIdsOf, untilReplicated } from './health.ts';
 import type { Keys, Site } from './site.ts';
@@ -47,7 +48,8 @@ export async function runRow(site: Site, row: Row, keys: Keys): Promise<Keys> {
   const before = row.writesKeys === true ? await site.keys() : keys;
   if (row.writesKeys === true) await site.leaveExpiredKeys();
 
-  const ran = await (site.network?.trib(words) ?? trib(words));
+  const line = site.hasAdministrator ? asAdministrator(row.name, words) : { words, env: {} };
+  const ran = await (site.network?.trib(words) ?? trib(line.words, { env: line.env }));
   const output = `trib ${words.join(' ')}\n${ran.stdout.slice(-3000)}${ran.stderr}`;
 
   const restarted = row.restarts?.(site) ?? [];

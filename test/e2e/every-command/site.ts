@@ -53,6 +53,8 @@ export class Site implements Scene {
   readonly applications = new Map<number, Application>();
   /** True while the cluster refuses writes. */
   isLocked = false;
+  /** True if the rows log in as the documented administrator. */
+  hasAdministrator = false;
 
   private constructor(
     engine: RealServer,
