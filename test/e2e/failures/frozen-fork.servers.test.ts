@@ -17,7 +17,15 @@ describeOn(['redis-8.8'], (engine) => {
     await source.call('CONFIG', 'SET', 'rdb-key-save-delay', 20_000);
     const pid = /process_id:(\d+)/.exec(String(await source.call('INFO', 'server')))?.[1];
     const child = (): number => Number(readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8'));
-    const words = ['reshard', source.address, '--range=0', '--to', target.address, '--yes'];
+    const words = [
+      'reshard',
+      source.address,
+      '--range=0',
+      '--to',
+      target.address,
+      '--engine=atomic',
+      '--yes',
+    ];
     const moving = trib(words, { timeoutMs: 170_000 });
     await until(() => child() > 0, 'the fork');
     const frozen = child();

@@ -5,10 +5,13 @@ import { loadNewDataset } from '../../helpers/data/dataset.ts';
 import { expectNothingLost, expectUndisturbed } from '../../helpers/data/intact.ts';
 import { signalled, trib } from '../../helpers/programs/run.ts';
 import { startCluster } from '../../helpers/servers/clusters.ts';
-import { describeOn } from '../../helpers/servers/engines.ts';
+import { describeOn, runsSlowTests } from '../../helpers/servers/engines.ts';
 import { until } from '../../helpers/servers/servers.ts';
 
-describeOn(['bundled', 'redis-6.2', 'redis-8.8', 'valkey-9'], (engine) => {
+describeOn((['bundled', 'redis-6.2', 'redis-8.8', 'valkey-9'] as const).filter(runsSlowTests), (engine) => {
+  // With copies, Redis 8.8 would use MIGRATE as Redis 6.2 does.
+  const flags = engine === 'redis-8.8' ? ['--no-durable', '--yes'] : ['--yes'];
+
   it('scale goes from three shards to six and back beside a client, although it is killed', {
     timeout: 600_000,
   }, async () => {
@@ -24,7 +27,7 @@ describeOn(['bundled', 'redis-6.2', 'redis-8.8', 'valkey-9'], (engine) => {
       ['--remove', 3],
     ] as const) {
       const before = slotOwners(await live.topology());
-      const words = ['scale', live.seed, flag, live.addresses.slice(6).join(','), '--yes'];
+      const words = ['scale', live.seed, flag, live.addresses.slice(6).join(','), ...flags];
       const hasMoved = async (stdout: string): Promise<boolean> =>
         stdout.includes('>>> Move slots') &&
         slotOwners(await live.topology()).some((owner, slot) => owner?.id !== before[slot]?.id);
