@@ -20,12 +20,13 @@ const killer: Killer = async (words, env, limit) => {
 };
 
 // Each family has an atomic migration of its own. The replicas of Valkey copy open slots, and may keep them.
+const lines = { ...moves, 'atomic reshard': `${moves.reshard} --engine atomic` };
 for (const [engine, replicas, name, recovery] of [
-  ['redis-8.8', 0, 'reshard', 'resume'],
+  ['redis-8.8', 0, 'atomic reshard', 'resume'],
   ['valkey-8', 1, 'reshard', 'fix'],
   ['valkey-9', 1, 'reshard by MIGRATE', 'resume'],
-  ['valkey-9', 1, 'reshard', 'fix'],
+  ['valkey-9', 1, 'atomic reshard', 'fix'],
 ] as const)
   it(`trib ${recovery} leaves a healthy cluster of ${engine} after a killed ${name}`, needs(engine), () =>
-    crashMove(moves[name], recovery, { engine, replicas, killer, points: [1 / 8, 3 / 8, 5 / 8, 7 / 8] }),
+    crashMove(lines[name], recovery, { engine, replicas, killer, points: [1 / 8, 3 / 8, 5 / 8, 7 / 8] }),
   );

@@ -7,7 +7,7 @@ import { failovers, type Title, tell, titles } from './failovers.ts';
 for (const [seed, title] of titles.entries())
   it(`No confirmed write is lost if ${title}`, () => trySeed(failovers, seed));
 
-/** Each family has an atomic migration of its own. With MIGRATE, the replicas of Valkey copy open slots. */
+/** The replicas of Valkey copy open slots, and those of Redis do not. */
 const samples: Partial<Record<Title, readonly TestEngine[]>> = {
   'a reshard loses its source': ['redis-8.8', 'valkey-9'],
   'a reshard loses its target': ['redis-8.8', 'valkey-9'],

@@ -18,7 +18,7 @@ const countsIn = (holders: ReadonlyMap<number, number>): number[] => [...holders
 
 const onlyDoubt = /^trib cannot tell whether keys were lost in [^\n]* It found none missing,/;
 
-/** Moves atomically where the servers can. */
+/** Moves with the default settings, which keep copies between masters with replicas. */
 const reshardWithout =
   (victim: 0 | 2): Story =>
   async (scene, random) => {
