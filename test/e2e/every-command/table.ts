@@ -96,7 +96,17 @@ const settings: readonly Row[] = [
       ),
     ),
   ),
-  row('acl diff', 0, commands.acl),
+  row('acl diff', 0, (site) => {
+    const { words, afterSuccess } = commands.acl(site);
+    return {
+      words,
+      async afterSuccess(ran) {
+        afterSuccess(ran);
+        // Later rows would copy this user to new nodes, which the documented administrator may not do.
+        if (site.hasAdministrator) await textsOf(site.live, 'ACL', 'DELUSER', 'shop');
+      },
+    };
+  }),
 ];
 
 const toSecond = 'sync SECOND --from CLUSTER --replace-target --start-over --yes';
