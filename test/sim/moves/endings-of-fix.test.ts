@@ -22,6 +22,13 @@ it.each([
   expect(stdout + stderr).not.toContain('Unknown');
 });
 
+it('fix says that there was nothing to repair after a move that has stopped cleanly', async () => {
+  const { move, run } = await start({ columns: 80 });
+  expect((await move([], 1, async (trib) => trib.kill('SIGINT'))).code).toBe(130);
+  const { code, text } = await run('fix', '--yes');
+  expect([code, text]).toEqual([0, expect.stringContaining('There was nothing to repair')]);
+});
+
 it('The move of another tool stays unknown when its repair takes two runs', async () => {
   const { source, target, run } = await start();
   await target.call('CLUSTER', 'SETSLOT', 0, 'IMPORTING', source.id);

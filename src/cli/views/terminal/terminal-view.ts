@@ -187,8 +187,9 @@ export class TerminalView implements View {
     if (event.outcome === 'interrupted')
       this.#print([`${paint('yellow', signs.stopped)} Stopped after ${duration(event.tookMs)}`]);
     if (event.outcome !== 'done' || event.unchanged) return;
-    const changed = this.#plan === undefined || this.#plan.steps.length > 0;
-    const ending = changed ? endingOf(this.#output, event, this.#plan, this.#settled) : undefined;
+    // A repair has a plan without steps if it only checks the journal of an earlier move.
+    const hasEnding = this.#plan?.steps.length !== 0 || this.#output.findings === 'repaired';
+    const ending = hasEnding ? endingOf(this.#output, event, this.#plan, this.#settled) : undefined;
     if (ending !== undefined) this.#print([marked(event.ok ? 'done' : 'warning', ending, this.#session)]);
     this.#print(this.#remaining(true));
   }
