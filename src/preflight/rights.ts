@@ -144,9 +144,10 @@ export const rightsRule: Rule = {
       needed.every(isOnlyOfMigrate) &&
       facts.copying !== undefined &&
       flows.every((flow) => flow.way !== 'migrate' || couldBeAtomic(flow, facts));
-    const objections = [...alike.values()]
-      .map((some) => objectionTo(some, plan))
-      .map((objection) => (atomicHelps ? orWithoutCopies(objection) : objection));
+    const objections = [...alike.values()].map((some) => objectionTo(some, plan));
+    // The alternative comes last, because it replaces all of the other remedies.
+    const last = objections.findLast(({ outcome }) => outcome === 'refused');
+    if (atomicHelps && last !== undefined) objections[objections.indexOf(last)] = orWithoutCopies(last);
     return [...objections, ...denials.flatMap(({ onlyFor }) => (onlyFor ? without(onlyFor, denials) : []))];
   },
 };
@@ -155,9 +156,7 @@ function isOnlyOfMigrate({ command }: Denial): boolean {
   return command === 'migrate' || command === 'restore-asking';
 }
 
-function orWithoutCopies(objection: PreflightResult): PreflightResult {
-  const { outcome, message, remedies = [] } = objection;
-  if (outcome !== 'refused') return objection;
+function orWithoutCopies({ message, remedies = [] }: PreflightResult): PreflightResult {
   const way = 'To move the slots atomically instead, without copies of their keys, add --no-durable.';
   return refused(message, [...remedies, asAlternative(withFlag(way, '--no-durable'))]);
 }

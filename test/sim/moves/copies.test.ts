@@ -112,6 +112,13 @@ describe('The engine of a move', () => {
     expect((await run('reshard', ...line, '--no-durable')).code).toBe(can ? 0 : 4);
   });
 
+  slowIt('is offered as the atomic one after all missing rights', async () => {
+    const { cluster, target, run } = await start({ version: 'valkey-9.1' });
+    for (const node of cluster.all) for (const name of ['migrate', 'restore-asking']) await deny(node, name);
+    const { text } = await run('reshard', '--range=0-3', '--to', target.address, '--yes');
+    expect(text).toMatch(/\+migrate\n.*\+restore-asking\n.*add --no-durable\.\n$/);
+  });
+
   slowIt('is atomic if the slots are empty', async () => {
     const { source, target, run } = await start({ version: 'valkey-9.1' });
     const { code, text } = await run('reshard', '--range=10-13', '--to', target.address, '--yes');
