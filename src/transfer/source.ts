@@ -1,11 +1,12 @@
 /** Connects to the external server from which keys are imported, and lists its databases. */
 
+import { otherNameHint } from '../client/certificate-names.ts';
 import type { NodeClient } from '../client/node-client.ts';
 import type { Peer } from '../client/peer.ts';
 import { ClientPool } from '../client/pool.ts';
 import { plainPortHint } from '../client/tls.ts';
 import type { StepContext } from '../context/context.ts';
-import { advice, hintText, mapWords, say, type Text } from '../core/advice.ts';
+import { advice, type Hint, hintText, mapWords, orWithFlag, say, type Text } from '../core/advice.ts';
 import { TribError } from '../core/errors.ts';
 import type { Selection } from '../core/selection.ts';
 import { type Address, formatAddress } from '../protocol/text/addresses.ts';
@@ -95,15 +96,19 @@ export function hintForSource({ remedies }: TribError): Text {
 }
 
 /**
- * Replaces the advice to leave out --tls. An import has no TLS flags for its source, so that advice cannot help
- * if the cluster needs TLS.
+ * Replaces advice about --tls and --sni. An import has no TLS flags for its source, so that advice would change
+ * the connections to the cluster too.
  */
 function withTlsHint(error: unknown, { options }: ClientPool): unknown {
-  if (!(error instanceof TribError) || options.tls === undefined || !error.remedies.includes(plainPortHint))
-    return error;
-  const hint =
-    'An import connects to its source with the TLS settings of the cluster. If the source has no TLS, use trib sync --once.';
-  return new TribError(error.code, error.text, { ...error.asCause, hint });
+  if (!(error instanceof TribError) || options.tls === undefined) return error;
+  const shared = 'An import connects to its source with the TLS settings of the cluster.';
+  const withHint = (hint: Hint) => new TribError(error.code, error.text, { ...error.asCause, hint });
+  if (error.remedies.includes(plainPortHint))
+    return withHint(`${shared} If the source has no TLS, use trib sync --once.`);
+  if (!error.remedies.includes(otherNameHint) || options.tls.serverName === undefined) return error;
+  const ways =
+    'If it is right, use trib sync --once with --from-sni. To accept any name, add --no-verify-name.';
+  return withHint(orWithFlag(`It got no password. ${shared} Check the address. ${ways}`, '--no-verify-name'));
 }
 
 function withPasswordHint(error: unknown): never {

@@ -89,6 +89,15 @@ it('accepts any name with --no-verify-name', async () => {
   await cleanly(run('verify', `${target.nodes[0]?.address}`, '--from', byIp, '--no-from-verify-name'));
 });
 
+it('does not advise --sni for the source of an import, since the cluster would get that name too', async () => {
+  const source = `${cluster.nodes[0]?.address}`;
+  await using other = await startCluster({ masters: 1, tls: true, password: 'secret' });
+  const { cert, key } = authority.sign('other');
+  await other.nodes[0]?.call('CONFIG', 'SET', 'tls-cert-file', cert, 'tls-key-file', key);
+  const ran = await run('import', `${other.nodes[0]?.address}`, '--from', source, '--tls', '--sni', 'other');
+  expectFailure(ran, 4, /another name \(localhost\).*trib sync --once.*--from-sni.*--no-verify-name/s);
+});
+
 it('recognizes a public authority, whose certificates the library checks by default', () => {
   const chainTo = (pem: string) => ({ raw: new X509Certificate(pem).raw }) as DetailedPeerCertificate;
   const roots = [rootCertificates[0] ?? '', readFileSync(authority.cert, 'utf8')];
