@@ -8,8 +8,9 @@ import type { Text } from './advice.ts';
 
 export const unavoidableRisks = {
   'unsaved-target':
-    'A target that trib may not save has the moved keys only in memory until its next snapshot.',
-  'no-room': 'A key for whose copy there is no room is unprotected until its target has saved it.',
+    'If trib may not run BGSAVE on a target, the moved keys are only in its memory until its next snapshot.',
+  'no-room':
+    'If there is no room for the copy of a key, that key is unprotected until its target has saved it.',
   'returning-keys': 'After a failure, a key that was deleted can return.',
   'expiry-crash': 'Redis 7.0.0 to 7.0.4 can crash if a client reads an expired key while its slot moves.',
   'evicting-cache': 'A cache that was already evicting keys goes on evicting them.',

@@ -1,4 +1,4 @@
-/** How the refusal of files that do not belong together words many of them. */
+/** Tests the wording of the refusal when many files do not belong together. */
 import { expect, it } from 'vitest';
 import { Clashes } from '../../src/backup/clashes.ts';
 import { shortenLists } from '../../src/cli/views/long-lists.ts';

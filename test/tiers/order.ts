@@ -2,7 +2,7 @@
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
 import { recordedSeconds } from './times.ts';
 
-/** The first runs three clusters at once for minutes. The others bear that load, while tests with elections may not. */
+/** These start first. One runs three clusters at once for minutes, which the others bear, but tests with elections do not. */
 const first = [
   'e2e/every-command/releases.servers',
   'e2e/docs/examples.servers',

@@ -126,7 +126,7 @@ describe.skipIf(process.platform === 'win32')('input above its limit is refused'
   });
 
   it.each(['--masters 501', '--sentinel --sentinels 500 --replicas 500'])('up %s', async (flags) => {
-    // The range of ports is too short for these nodes, so none would start without the limit.
+    // These nodes do not fit into the range of ports, so none starts even if the limit is not enforced.
     const ran = await run(`up --detach --dir new --port 65535 ${flags}`, 'file', () => {});
     expectFailure(ran, 2, 'a local cluster has at most 1000 processes');
   });

@@ -32,6 +32,6 @@ it.each([
   ['REDIS_TLS_ENABLED', 'no', false],
   ['REDIS_ARGS', '--maxmemory 1gb', false],
 ])('The image exits for %s=%s, which asks for protection: %s', (name, value, exits) => {
-  // A wrong number of masters ends the image if the variable does not.
+  // The number of masters is wrong, so that the image exits even if it ignores the variable.
   expect(serve({ [name]: value, MASTERS: 'none' }).stderr.includes(`does not read ${name}`)).toBe(exits);
 });

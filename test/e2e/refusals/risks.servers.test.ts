@@ -131,7 +131,7 @@ it('A cutover writes no password to a file that lacks it', needs('redis-7.4'), a
     code: 0,
     text: expect.stringContaining('accept writes again after a restart'),
   });
-  // Without its statistics, the file may have the lock, so the release would rewrite it.
+  // After a reset of the statistics, trib must assume that the file has the lock, so the release would rewrite it.
   using admin = await RawConnection.open(port ?? 0);
   await admin.pipeline([
     ['AUTH', 'Tr0ub4dor'],

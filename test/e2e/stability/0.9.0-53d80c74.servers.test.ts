@@ -211,7 +211,7 @@ it('a plan with --fail-on-doubt fails if moved keys vanish, and keeps its fields
   const { copy, keysOf, env } = await startWithTags('bar', 'foo');
   const { code, stdout } = await moveWith(['apply', join(copy, 'plan.json')], env, async () => {
     expect(await ask(1, 'DEL', ...keysOf('bar'))).toBe('100');
-    // Without their statistics, the deletions explain nothing.
+    // Hide the deletions from the statistics, or trib would take them as the reason for the missing keys.
     await ask(1, 'CONFIG', 'RESETSTAT');
   });
   const { account, error } = JSON.parse(stdout);

@@ -248,7 +248,7 @@ const guardRows = rowsOf('reshard', [
       const { source, target, move } = await startMove('reshard');
       const keys = times(400, (index) => keyOf(slots[0], 100 + index));
       await source.send(keys.map((key) => ['SET', key, 1]));
-      // Without their statistics, the deletions explain nothing.
+      // Hide the deletions from the statistics, or trib would take them as the reason for the missing keys.
       const vanish = () =>
         target.send([
           ['DEL', ...keys],

@@ -7,7 +7,7 @@ import { enumerateCases } from '../world/cases.ts';
 
 await enumerateCases<Shape, Shape & { readonly isRepeat?: boolean }>({
   kinds: shapes,
-  // Each shape is one case, so only its first moment exists.
+  // The search also enumerates moments, but a shape has only one.
   draw: (shape, moment) => ({ ...shape, isRepeat: moment !== '1' }),
   caseNamed: shapeNamed,
   nameOf,
