@@ -28,7 +28,6 @@ export const subjects: Readonly<Record<string, readonly string[]>> = {
 export const quick: readonly string[] = [
   // Has each command that connects. The other files have the remaining commands.
   'e2e/every-command/',
-  'house/',
   ...within('cli', 'help/', 'profiles/'),
   'operations/completion',
   'e2e/clusters/local-cluster',
