@@ -157,7 +157,8 @@ describe('Beside a real process', needs('redis-server'), () => {
 });
 
 it('On Redis 6.0, check names the reshard that makes the nodes disagree', needs('redis-6'), async () => {
-  live = await startCluster(6, { engine: 'redis-6' });
+  // This release does not announce a new owner, so a long node timeout makes each disagreement last for seconds.
+  live = await startCluster(6, { engine: 'redis-6', nodeTimeoutMs: 15_000 });
   onTestFinished(() => live.stop());
   await fillSlots(live, slots, 1);
   const program = await startReshard('--rate', '5');
