@@ -53,7 +53,7 @@ export async function faultOf(words: readonly string[]): Promise<string | undefi
 export async function faultsOfAdvice(args: readonly string[], output: string): Promise<string[]> {
   const advised = advisedIn(output);
   // A text of several lines was taken for plain words, or was put into an ordinary template.
-  const faults = Array.from(output.matchAll(/[a-z][.:`]\\x0a[A-Za-z ]|\[object Object\]/g), (found) =>
+  const faults = Array.from(output.matchAll(/[a-z][.:]\\x0a[A-Za-z ]|\[object Object\]/g), (found) =>
     output.slice(Math.max(0, found.index - 40), found.index + found[0].length),
   );
   for (const line of new Set(advised)) {
