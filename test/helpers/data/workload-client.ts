@@ -66,6 +66,7 @@ export class WorkloadClient implements AsyncDisposable {
   readonly #receipts = new Map<string, string[]>();
   #loaded: ReadonlyMap<string, Copy> = new Map();
   #isRunning = false;
+  #hasSeenOom = false;
   #running: Promise<void> | undefined;
 
   constructor(workload: Workload, place: Place, seed: number) {
@@ -189,6 +190,8 @@ export class WorkloadClient implements AsyncDisposable {
     const isJustified = (line: string): boolean =>
       facts.test(line) ||
       (evicts && evictions.test(line)) ||
+      // The buffer of an atomic migration can take all that a small cache may evict.
+      (evicts && this.#hasSeenOom && / has refused \d+ writes? with OOM/.test(line)) ||
       (mayDoubt && (sampleDoubt.test(line) || line.startsWith('[NOTE] Keys: ')));
     return alarmsIn(output).filter((line) => !isJustified(line));
   }
@@ -257,6 +260,7 @@ export class WorkloadClient implements AsyncDisposable {
         if (asking.length === 0) this.#owners.set(tag, port);
         return { reply: reply ?? null, port };
       }
+      this.#hasSeenOom ||= reply.message.startsWith('OOM');
       const [, kind, next] = /^(MOVED|ASK) \d+ .*:(\d+)$/.exec(reply.message) ?? [];
       if (attempt === MAX_ATTEMPTS || (kind === undefined && !refusals.test(reply.message)))
         throw new Error(`${command[0]} in the slot of ${tag} has failed on ${port}: ${reply.message}`);
