@@ -55,6 +55,8 @@ export class Site implements Scene {
   isLocked = false;
   /** True if the rows log in as the documented administrator. */
   hasAdministrator = false;
+  /** True after `lookNewer`. */
+  looksNewer = false;
 
   private constructor(
     engine: RealServer,
@@ -132,6 +134,7 @@ export class Site implements Scene {
 
   /** Lets the command of each row see servers that are newer than trib, with an unknown encoding and an unknown type. */
   async lookNewer(): Promise<void> {
+    this.looksNewer = true;
     this.network = new Network();
     for (const port of this.ports) {
       const proxy = await NewerServer.inFrontOf({ port });

@@ -57,6 +57,13 @@ const showsHeat = ({ engine }: Site): Exit[] => [
   /^(valkey|redis-8\.)/.test(engine) ? 0 : [1, /requires Valkey 8.0 or Redis 8.2/],
 ];
 
+/** The proxies of a newer server change the format of some keys in replies, but not in a snapshot. */
+const findsEqual = ({ looksNewer }: Site): Exit[] => [
+  looksNewer
+    ? [1, /keys whose bytes differ, in a format that trib cannot read.*The other keys are equal/s]
+    : 0,
+];
+
 const findsHottest = ({ engine }: Site): Exit[] => [/^redis-8\.[68]/.test(engine) ? 0 : [1, /--monitor/]];
 
 const reading: readonly Row[] = [
@@ -123,7 +130,7 @@ const copying: readonly Row[] = [
   }),
   row('delete-keys', 0, commands['delete-keys'], { writesKeys: true, ...deleted('{c}old') }),
   row('backup', 0, line('backup CLUSTER DIR/backup')),
-  row('verify with a backup', 0, line('verify CLUSTER --from DIR/backup --ttl-tolerance 1s')),
+  row('verify with a backup', findsEqual, line('verify CLUSTER --from DIR/backup --ttl-tolerance 1s')),
   row('restore', 0, after(loseKeys, line('restore DIR/backup CLUSTER --replace --functions --yes'))),
   row('import --copy', 0, line('import CLUSTER --from OUTSIDE --copy --yes'), {
     changes: ({ cluster, outside }) => ({ cluster: new Map([...cluster, ...outside]) }),
@@ -140,7 +147,7 @@ const copying: readonly Row[] = [
     },
   ),
   row('sync --once as the source', 0, line(`${toSecond} --once --functions`), copiedToSecond),
-  row('verify', 0, line('verify SECOND --from CLUSTER --functions --ttl-tolerance 1s')),
+  row('verify', findsEqual, line('verify SECOND --from CLUSTER --functions --ttl-tolerance 1s')),
   row('sync --cutover as the source', cutsOver, line(`${toSecond} --cutover`), {
     ...copiedToSecond,
     locks: true,
@@ -172,8 +179,8 @@ const withOpenSlot: readonly Row[] = [
     line(`delete-keys CLUSTER --match ${busyPrefix}* --dry-run`, /\(2\d keys, /),
   ),
   row('sync --once as the source', 0, line(`${toSecond} --once`), copiedToSecond),
-  row('verify', 0, line('verify SECOND --from CLUSTER --ttl-tolerance 5s')),
-  row('verify as the target', 0, line('verify CLUSTER --from SECOND --ttl-tolerance 5s')),
+  row('verify', findsEqual, line('verify SECOND --from CLUSTER --ttl-tolerance 5s')),
+  row('verify as the target', findsEqual, line('verify CLUSTER --from SECOND --ttl-tolerance 5s')),
   row('sync --once as the target', 0, after(loseSomeKeys, line(`${fromSecond} --once`)), copiedFromSecond),
   row('backup', [5, /open/], line('backup CLUSTER DIR/open')),
   row('restore', 0, after(loseSomeKeys, line('restore DIR/backup CLUSTER --replace --yes'))),

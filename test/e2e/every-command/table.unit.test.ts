@@ -1,6 +1,7 @@
 import { expect, it } from 'vitest';
 import { commands, connecting } from './commands.ts';
 import { commandOf } from './row.ts';
+import type { Site } from './site.ts';
 import { table } from './table.ts';
 
 it('Each command that connects has a plain use', () => {
@@ -9,6 +10,9 @@ it('Each command that connects has a plain use', () => {
 });
 
 it('Each command that connects succeeds in a row of the table', () => {
-  const succeeding = table.filter(({ exit }) => exit === 0).map(commandOf);
+  const site = { engine: 'redis-server', looksNewer: false } as Site;
+  const succeeding = table
+    .filter(({ exit }) => String(typeof exit === 'function' ? exit(site) : exit) === '0')
+    .map(commandOf);
   expect([...new Set(succeeding)].sort()).toEqual(connecting);
 });
