@@ -8,7 +8,7 @@ import { systemRandom } from '../../../src/core/random.ts';
 import { isRunning, type StartedNode, stopProcesses } from '../../../src/local/process.ts';
 import { RawConnection } from '../clients/raw-connection.ts';
 import { programOf, type RealServer } from './engines.ts';
-import { until } from './servers.ts';
+import { until, untilShown } from './servers.ts';
 import { startNodeProcess } from './start-process.ts';
 
 export interface LiveGroupOptions {
@@ -104,6 +104,7 @@ export async function startGroup(options: LiveGroupOptions = {}): Promise<LiveGr
       ]);
       start(port, programOf(kinds[index] ?? 'redis-server'), watches, '--sentinel');
     }
+    for (const port of servers) await untilShown(() => call(port, 'PING').catch(String), 'PONG');
     const status = `slaves=${engines.length - 1},sentinels=${kinds.length}`;
     await until(async () => {
       const infos = await Promise.all(
