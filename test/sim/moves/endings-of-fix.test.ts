@@ -29,6 +29,20 @@ it('fix says that there was nothing to repair after a move that has stopped clea
   expect([code, text]).toEqual([0, expect.stringContaining('There was nothing to repair')]);
 });
 
+it.each([
+  ['all slots', false, 'Repaired the cluster'],
+  ['the slots without a conflict', true, 'Repaired what was possible'],
+])('fix says that it has repaired %s of a killed move', async (_, hasConflict, ending) => {
+  const { source, target, move, run } = await start({ columns: 80 });
+  await move([], 3, async (trib) => trib.kill('SIGKILL'));
+  if (hasConflict) {
+    const key = String(await source.call('RANDOMKEY'));
+    await source.call('MIGRATE', target.host, target.port, key, 0, 1000, 'COPY');
+    await source.call('SET', key, 'new');
+  }
+  expect((await run('fix', '--yes')).text).toContain(ending);
+});
+
 it('The move of another tool stays unknown when its repair takes two runs', async () => {
   const { source, target, run } = await start();
   await target.call('CLUSTER', 'SETSLOT', 0, 'IMPORTING', source.id);

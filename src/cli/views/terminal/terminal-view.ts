@@ -161,7 +161,8 @@ export class TerminalView implements View {
     const { plan, topology } = event;
     // A repair makes a plan for each round. The first is confirmed; later ones complete it.
     const isFirst = this.#plan === undefined;
-    this.#plan = plan;
+    // Its last plan can have no steps, which must not hide the work of the earlier ones.
+    if (isFirst || plan.steps.length > 0) this.#plan = plan;
     const preview = this.#output.terminal?.preview?.(plan, topology);
     if (preview === undefined || (!isFirst && this.#output.findings !== 'repaired')) return false;
     // The heading of a plan without steps is the result.
