@@ -107,7 +107,7 @@ function withTlsHint(error: unknown, { options }: ClientPool): unknown {
     return withHint(`${shared} If the source has no TLS, use trib sync --once.`);
   if (!error.remedies.includes(otherNameHint) || options.tls.serverName === undefined) return error;
   const ways =
-    'If it is right, use trib sync --once with --from-sni. To accept any name, add --no-verify-name.';
+    'If the address is right, use trib sync --once with --from-sni. To accept any name, add --no-verify-name.';
   return withHint(orWithFlag(`It got no password. ${shared} Check the address. ${ways}`, '--no-verify-name'));
 }
 

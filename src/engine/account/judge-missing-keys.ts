@@ -77,7 +77,7 @@ export function judgeLastingKeys(observed: Observations, mayHaveGotExpiry: boole
   if (lacking <= (mayHaveGotExpiry ? maxGivenExpiry : 0)) return { is: 'complete' };
   const verdict = judgeKeys({
     ...observed,
-    // The servers do not count deletions by the kind of key, so one of a cached key would explain these too.
+    // Ignore the deletions by clients, because the servers do not say whether those keys had an expiry.
     sinceAcknowledged: undefined,
     removals: { ...removals, isBound: removals.isBound && !mayHaveGotExpiry },
   });
