@@ -62,6 +62,23 @@ describe('Keys that vanish from a target which has acknowledged them', () => {
   });
 });
 
+describe('Keys that are missing after an atomic migration beside clients that delete', () => {
+  const deleting = { removals: { counted: 1, isBound: false }, areClientsDeleting: true };
+
+  it.each([
+    ['complete', 20, 100, 100],
+    ['alarming', 21, 100, 100],
+    ['alarming', 12, 20, 20],
+    ['alarming', 12, 2000, 20_000],
+  ])('are %s if they are %d of a sample of %d, which stands for %d keys', (verdict, missing, asked, sent) => {
+    const plan = { ...deleting, sent, found: sent, missing };
+    const [some, none] = [of(missing, asked), of(0, asked)];
+    const atOnce = verdictOn(plan, { arrivals: some, control: of(0, 3 * asked), later: none });
+    const later = verdictOn(plan, { arrivals: none, later: some });
+    expect([atOnce, later]).toEqual(verdict === 'complete' ? [verdict, verdict] : ['in doubt', 'vanishing']);
+  });
+});
+
 describe('the verdict on the keys of a plan', () => {
   it.each<[string, string, Partial<Observations>, Partial<TargetSample>?]>([
     ['complete', 'nothing is missing', {}],

@@ -16,6 +16,8 @@ const likelyChance = 0.05;
  * server evict them.
  */
 const maxGivenExpiry = 10;
+/** This many keys of a plan are too few to compare rates of deletion, because a single DEL can remove them all. */
+const fewKeys = 20;
 
 /** The sample of one target. */
 export interface TargetSample {
@@ -52,6 +54,8 @@ export interface Observations {
    * target has acknowledged every key, has kept its run ID and history, and has evicted nothing.
    */
   readonly sinceAcknowledged?: Removals | 'hidden' | undefined;
+  /** True if clients have deleted keys beside an atomic migration, and each server has kept its run ID and history. */
+  readonly areClientsDeleting?: boolean;
 }
 
 export type MissingKeysVerdict =
@@ -79,6 +83,7 @@ export function judgeLastingKeys(observed: Observations, mayHaveGotExpiry: boole
     ...observed,
     // Ignore the deletions by clients, because the servers do not say whether those keys had an expiry.
     sinceAcknowledged: undefined,
+    areClientsDeleting: false,
     removals: { ...removals, isBound: removals.isBound && !mayHaveGotExpiry },
   });
   if (verdict.is === 'complete') return verdict;
@@ -111,12 +116,13 @@ function explainMissingKeys(removals: Removals, observed: Observations): boolean
 }
 
 function judgeSamples(observed: Observations): MissingKeysVerdict {
-  const { sent, found, samples, removals, missing, emptied, staying } = observed;
+  const { sent, found, samples, removals, missing, emptied } = observed;
   const unexplained = unexplainedShortfall(observed);
   if (removals.isBound && Math.max(unexplained, missing - removals.counted) > 0)
     return { is: 'lost', why: beyondRemovals(observed) };
 
   for (const { name, arrivals, control, evicted } of samples) {
+    if (areFewAndDeleted(arrivals, observed)) continue;
     // A cache evicts in a burst while keys arrive, so the time afterwards is no fair comparison.
     if (arrivals.missing > evicted && !areArrivalsExplained(arrivals, control, removals))
       return doubt(
@@ -138,6 +144,13 @@ function judgeSamples(observed: Observations): MissingKeysVerdict {
         ? 'they could not be counted'
         : `${counted(observed.shortfall, 'key')} fewer were found than sent`,
     );
+  return judgeVanished(later, observed);
+}
+
+/** Judges the sampled keys that had arrived, and are missing at the end. */
+function judgeVanished(later: Share, observed: Observations): MissingKeysVerdict {
+  const { sent, removals, staying } = observed;
+  if (areFewAndDeleted(later, observed)) return { is: 'complete' };
   // Scale the missing keys of the sample up to all keys, and halve that to allow for sampling error.
   const exceedsRemovals = later.missing > 0 && (later.missing * sent) / later.asked / 2 > removals.counted;
   if (!exceedsRemovals && chanceOf(later, staying) >= lossChance) return { is: 'complete' };
@@ -147,6 +160,13 @@ function judgeSamples(observed: Observations): MissingKeysVerdict {
     : ', which is more than the deletions and expiries that the servers have counted';
   const why = `${later.missing} of ${later.asked} sampled keys have vanished from the target since their arrival${others}`;
   return { ...doubt(why), is: 'vanishing' };
+}
+
+/** True if clients delete keys, at most half of the sample is missing, and that stands for only a few keys of the plan. */
+function areFewAndDeleted({ asked, missing }: Share, observed: Observations): boolean {
+  if (observed.areClientsDeleting !== true || missing > asked / 2) return false;
+  const sampled = sumOf(observed.samples, ({ arrivals }) => arrivals.asked);
+  return missing * Math.max(1, observed.sent / sampled) <= fewKeys;
 }
 
 function areArrivalsExplained(arrivals: Share, control: Share, removals: Removals): boolean {

@@ -30,12 +30,7 @@ export class BusyCluster implements AsyncDisposable {
     this.live = live;
     this.client = new WorkloadClient(workload, { ports: live.ports, slots }, seed);
     this.engineFlags = ['--engine', engine];
-    this.consent = [
-      '--yes',
-      ...(workload.evicts === true ? ['--allow-eviction'] : []),
-      // An atomic migration acknowledges no key, so deletions can cause a doubt. `alarmsIn` allows no other.
-      ...(engine !== 'migrate' && workload.vanishing !== undefined ? ['--no-fail-on-doubt'] : []),
-    ];
+    this.consent = ['--yes', ...(workload.evicts === true ? ['--allow-eviction'] : [])];
     this.#workload = workload;
   }
 

@@ -35,7 +35,6 @@ const CACHE_BYTES = 2_000_000;
  */
 const facts = /Throttling|^\*\*\* Importing \d+ keys|Not compared: .* of the backup, expired by/;
 const evictions = /(?:it will|may) evict keys|Keys: .* [1-9]\d* (?:evicted|on the source,)/;
-const sampleDoubt = /cannot tell whether keys were lost: .* sampled keys .* Check, for example: (.*)/;
 
 /** Returns the workloads whose commands a server has. */
 export async function workloadsOn(call: (...words: string[]) => Promise<RawReply>): Promise<Workload[]> {
@@ -179,20 +178,14 @@ export class WorkloadClient implements AsyncDisposable {
     return [...this.failures, ...lost.flat(), ...compareCopies(new Map(expected), found, driftMs)];
   }
 
-  /**
-   * Returns the warnings, retries and refusals in the output of trib that this workload does not justify. The
-   * only doubt that it justifies is about sent keys that the application itself removes.
-   */
+  /** Returns the warnings, retries and refusals in the output of trib that this workload does not justify. */
   alarmsIn(output: string): string[] {
-    const { evicts = false, vanishing } = this.#workload;
-    const examples = sampleDoubt.exec(output)?.[1]?.split(', ');
-    const mayDoubt = examples?.every((key) => vanishing?.test(key)) === true;
+    const { evicts = false } = this.#workload;
     const isJustified = (line: string): boolean =>
       facts.test(line) ||
       (evicts && evictions.test(line)) ||
       // The buffer of an atomic migration can take all that a small cache may evict.
-      (evicts && this.#hasSeenOom && / has refused \d+ writes? with OOM/.test(line)) ||
-      (mayDoubt && (sampleDoubt.test(line) || line.startsWith('[NOTE] Keys: ')));
+      (evicts && this.#hasSeenOom && / has refused \d+ writes? with OOM/.test(line));
     return alarmsIn(output).filter((line) => !isJustified(line));
   }
 

@@ -11,8 +11,6 @@ export interface Workload {
   readonly needs?: string;
   /** True if its masters are full, so that any key with an expiry can be evicted. */
   readonly evicts?: boolean;
-  /** Matches the keys that vanish although they have no expiry. A server cannot tell that from a loss. */
-  readonly vanishing?: RegExp;
   /** Writes keys that nothing changes afterwards. */
   lasting(tag: string, random: Random): Command[];
   /** Changes these keys to a state that the atomic migration of real servers does not keep. */
@@ -101,7 +99,6 @@ const rateLimits: Workload = {
 
 const queues: Workload = {
   name: 'queues',
-  vanishing: /^tasks:/,
   lasting(tag) {
     const key = `orders${tag}`;
     return [
@@ -158,7 +155,6 @@ const binaryName = (tag: string, name: string): Buffer => Buffer.from(`\xfe\r\n\
 
 const tenants: Workload = {
   name: 'tenants with binary names',
-  vanishing: /draft/,
   lasting: (tag, random) => [
     ...times(oneOf(random, 1, 3, 10, 150), (index) => ['SET', binaryName(tag, `row ${index}`), index]),
     ['SET', binaryName(tag, 'long'.repeat(500)), 'value'],
