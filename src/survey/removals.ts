@@ -36,6 +36,8 @@ const keepKeys = new Set([
 const removeSeveral = /^(?:del|unlink|flushall|flushdb|sflush|swapdb|trimslots|debug|.*\..*)$/;
 const onlyRemove = wordsOf('del unlink getdel flushall flushdb expire pexpire expireat pexpireat');
 const setExpiry = wordsOf('expire pexpire expireat pexpireat set setex psetex getex msetex rename copy');
+/** An atomic migration rebuilds expiries and streams on its target with these writes. */
+const ofImport = wordsOf('pexpireat hpexpireat hsetex xsetid xclaim');
 const counters = ['expired_keys', 'expired_subkeys', 'expired_fields', 'evicted_keys'];
 
 /** INFO with the statistics of commands. Undefined if the node does not answer in time. */
@@ -148,6 +150,12 @@ export function expiriesBetween(before: InfoFields, after: InfoFields): number {
 export function mayHaveSetExpiry(before: InfoFields, after: InfoFields): boolean {
   const names = [...callsBetween(before, after).keys()];
   return !areContinuous(before, after) || names.some((name) => setExpiry.includes(name));
+}
+
+/** The calls that `removalsBetween` counts, although an atomic migration may have made them. Pure. */
+export function importCallsBetween(before: InfoFields, after: InfoFields): number {
+  const calls = callsBetween(before, after);
+  return sumOf(ofImport, (name) => calls.get(name) ?? 0);
 }
 
 /** False after a restart or CONFIG RESETSTAT, and if a reply lacks the statistics. */

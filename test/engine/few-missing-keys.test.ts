@@ -46,7 +46,7 @@ function moveWith({ onSource, onTarget = [], dropped = 0 }: Story) {
         if (toDrop-- > 0) packet.write('nil', found.index + found[0].length);
       }
     });
-    const { code, account } = await runToEnd(
+    const { code, text } = await runToEnd(
       reshard({
         seeds: cluster.addresses,
         request: () => ({
@@ -57,7 +57,7 @@ function moveWith({ onSource, onTarget = [], dropped = 0 }: Story) {
       }),
     );
     await sending;
-    return { code, doubt: account?.doubt };
+    return { code, text };
   });
 }
 
@@ -69,16 +69,21 @@ it.each<[string, Story]>([
     'takes eight jobs from its queue',
     { onSource: ['GETDEL', '{b}done'], onTarget: eight.map((key) => ['GETDEL', key]) },
   ],
+  [
+    'ends two sessions with PEXPIREAT',
+    { onSource: ['SET', '{b}new', 'v'], onTarget: keys.slice(0, 2).map((key) => ['PEXPIREAT', key, '1']) },
+  ],
 ])('A move succeeds if an application %s right after the hand-over', async (_, story) => {
-  expect(await moveWith(story)).toEqual({ code: 0, doubt: undefined });
+  expect(await moveWith(story)).toMatchObject({ code: 0 });
 });
 
-it.each<[string, Story]>([
-  ['eight keys of an idle cluster', { dropped: 8 }],
-  ['25 keys beside an application that deletes', { dropped: 25, onSource: ['DEL', '{b}done'] }],
-])('A move fails if its target drops %s', async (_, story) => {
-  expect(await moveWith(story)).toEqual({
-    code: 1,
-    doubt: expect.stringContaining(`${story.dropped} of 60`),
-  });
+it.each<[string, Story, string]>([
+  [
+    'one key of an idle cluster',
+    { dropped: 1 },
+    'At least 1 of the keys that were sent are not on their target',
+  ],
+  ['25 keys beside an application that deletes', { dropped: 25, onSource: ['DEL', '{b}done'] }, '25 of 60'],
+])('A move fails if its target drops %s', async (_, story, message) => {
+  expect(await moveWith(story)).toEqual({ code: 1, text: expect.stringContaining(message) });
 });

@@ -56,6 +56,8 @@ export interface Observations {
   readonly sinceAcknowledged?: Removals | 'hidden' | undefined;
   /** True if clients have deleted keys beside an atomic migration, and each server has kept its run ID and history. */
   readonly areClientsDeleting?: boolean;
+  /** The part of `removals` that an atomic migration has caused. It can only have removed keys that had expired. */
+  readonly importCalls?: number;
 }
 
 export type MissingKeysVerdict =
@@ -116,10 +118,12 @@ function explainMissingKeys(removals: Removals, observed: Observations): boolean
 }
 
 function judgeSamples(observed: Observations): MissingKeysVerdict {
-  const { sent, found, samples, removals, missing, emptied } = observed;
+  const { sent, found, samples, removals, missing, emptied, importCalls = 0 } = observed;
   const unexplained = unexplainedShortfall(observed);
   if (removals.isBound && Math.max(unexplained, missing - removals.counted) > 0)
-    return { is: 'lost', why: beyondRemovals(observed) };
+    return lost(observed.shortfall, missing, removals.counted);
+  const withoutImport = Math.max(0, removals.counted - importCalls);
+  if (removals.isBound && missing > withoutImport) return lost(0, missing, withoutImport);
 
   for (const { name, arrivals, control, evicted } of samples) {
     if (areFewAndDeleted(arrivals, observed)) continue;
@@ -193,11 +197,9 @@ function unexplainedShortfall({ shortfall, removals, volatile, samples, sent }: 
   return shortfall - removals.counted - mayHaveExpired;
 }
 
-function beyondRemovals({ shortfall, missing, removals }: Observations): string {
+function lost(shortfall: number, missing: number, removed: number): MissingKeysVerdict {
   const lacking = shortfall >= missing ? `${shortfall} of the keys` : `At least ${missing} of the keys`;
   const others =
-    removals.counted === 0
-      ? 'none was deleted or has expired'
-      : `at most ${removals.counted} were deleted or have expired`;
-  return `${lacking} that were sent are not on their target, although ${others}.`;
+    removed === 0 ? 'none was deleted or has expired' : `at most ${removed} were deleted or have expired`;
+  return { is: 'lost', why: `${lacking} that were sent are not on their target, although ${others}.` };
 }

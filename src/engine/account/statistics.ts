@@ -1,0 +1,124 @@
+/** Reads from the statistics of sources and targets what can have removed keys since the preflight. */
+
+import type { NodeClient } from '../../client/node-client.ts';
+import {
+  addEvictions,
+  type Evictions,
+  evictionsBetween,
+  noEvictions,
+} from '../../cluster/settings/eviction.ts';
+import { memoryOf } from '../../cluster/settings/memory.ts';
+import type { TargetGuard } from '../../context/guards/target-guard.ts';
+import { sumOf } from '../../core/collections.ts';
+import { type Flow, type Server, serversOf } from '../../preflight/facts.ts';
+import { isIntact, readingOf } from '../../protocol/text/history.ts';
+import { commandStats, type InfoFields } from '../../protocol/text/info.ts';
+import {
+  areContinuous,
+  askInfo,
+  askRemovals,
+  expiriesBetween,
+  importCallsBetween,
+  mayHaveSetExpiry,
+  type Removals,
+  unknownRemovals,
+} from '../../survey/removals.ts';
+import type { Observations } from './judge-missing-keys.ts';
+import type { Recount } from './recount.ts';
+
+/** Undefined if a server has restarted, has failed over, or has reset its statistics. */
+type ClientRemovals = Removals | 'hidden' | undefined;
+
+interface Common {
+  readonly removals: Removals;
+  readonly evictions: Evictions;
+  readonly mayHaveSetExpiry: boolean;
+}
+
+interface OfServer extends Common {
+  readonly byClients: ClientRemovals;
+  readonly importCalls: number;
+}
+
+interface Statistics extends Common {
+  /** The removals by clients on the targets. */
+  readonly onTargets: ClientRemovals;
+  readonly ifAtomic: Pick<Observations, 'areClientsDeleting' | 'importCalls'>;
+}
+
+const ofUnknownServer: OfServer = {
+  removals: unknownRemovals,
+  evictions: noEvictions,
+  mayHaveSetExpiry: true,
+  byClients: undefined,
+  importCalls: 0,
+};
+
+export async function askStatistics(
+  flows: readonly Flow[],
+  guards: readonly TargetGuard[],
+  recount: Recount,
+): Promise<Statistics> {
+  const servers = serversOf(flows);
+  const all = await Promise.all(servers.map((server) => askServer(server, recount)));
+  // The successor of a target has no statistics from before the plan.
+  const sampled = guards.filter(({ spotCheck }) => spotCheck.of.any.arrivals.asked > 0);
+  if (sampled.some((guard) => servers.every(({ id }) => id !== guard.id))) all.push(ofUnknownServer);
+  const isSource = (server: Server | undefined): boolean =>
+    server !== undefined && flows.every(({ target }) => target !== server);
+  const sources = all.filter((_, index) => isSource(servers[index]));
+  const ofTargets = all.filter((_, index) => !isSource(servers[index])).map(({ byClients }) => byClients);
+  const known = ofTargets.filter((one) => typeof one === 'object');
+  const whole = known.length === ofTargets.length ? addRemovals(known) : 'hidden';
+  return {
+    removals: addRemovals(all.map(({ removals }) => removals)),
+    evictions: addEvictions(...all.map(({ evictions }) => evictions)),
+    mayHaveSetExpiry: all.some((one) => one.mayHaveSetExpiry),
+    onTargets: ofTargets.includes(undefined) ? undefined : whole,
+    ifAtomic: besideAtomicMigration(all, sources),
+  };
+}
+
+/** Tells what clients do mostly by the sources, because a target also counts the commands of its import. */
+function besideAtomicMigration(
+  all: readonly OfServer[],
+  sources: readonly OfServer[],
+): Statistics['ifAtomic'] {
+  if (all.some(({ byClients }) => typeof byClients !== 'object')) return {};
+  const isDeleting = ({ byClients }: OfServer): boolean =>
+    typeof byClients === 'object' && byClients.counted > 0;
+  // An import sends DEL or UNLINK only for keys that its source has removed, so these count on any server.
+  if (sources.some(isDeleting) || all.some(({ removals }) => !removals.isBound))
+    return { areClientsDeleting: true };
+  const areSourcesIdle = sources.length > 0 && sources.every((source) => !source.mayHaveSetExpiry);
+  return areSourcesIdle ? { importCalls: sumOf(all, ({ importCalls }) => importCalls) } : {};
+}
+
+async function askServer(server: Server, recount: Recount): Promise<OfServer> {
+  const ask = async (client: NodeClient): Promise<OfServer> => {
+    const now = (await askInfo(client)) ?? new Map();
+    const removals = await askRemovals(client, server.info, now);
+    return {
+      removals,
+      evictions: evictionsBetween(memoryOf(server.info), memoryOf(now)),
+      mayHaveSetExpiry: mayHaveSetExpiry(server.info, now),
+      byClients: unlessInterrupted(removals, server.info, now),
+      importCalls: importCallsBetween(server.info, now),
+    };
+  };
+  return (
+    (await (server.id === '' ? recount.askSource(ask) : ask(recount.pool.at(server)))) ?? ofUnknownServer
+  );
+}
+
+/** Returns the removals by clients between two replies to INFO, if the server has been the same master all the time. */
+function unlessInterrupted(removals: Removals, before: InfoFields, now: InfoFields): ClientRemovals {
+  if (now.size === 0 || !isIntact(readingOf(before), now)) return undefined;
+  if (commandStats(now).size === 0) return 'hidden';
+  if (!areContinuous(before, now)) return undefined;
+  return { ...removals, counted: removals.counted - expiriesBetween(before, now) };
+}
+
+function addRemovals(all: readonly Removals[]): Removals {
+  return { counted: sumOf(all, ({ counted }) => counted), isBound: all.every(({ isBound }) => isBound) };
+}
