@@ -39,9 +39,8 @@ const driftMs = 5000;
 export async function runRow(site: Site, row: Row, keys: Keys): Promise<Keys> {
   const runIds = await runIdsOf(site.ports);
   await site.connect(row.withoutConsumers !== true);
-  // Redis 6 itself can be down for a moment at any CLUSTER FAILOVER: see docs/reference/server-bugs.md.
-  const mayBeDown = isRedis6(site.engine) && ['failover', 'replace-node', 'restart'].includes(commandOf(row));
-  for (const application of site.applications.values()) application.outlastsClusterDown = mayBeDown;
+  for (const application of site.applications.values())
+    application.outlastsClusterDown = mayBeDown(site, row);
   await site.leaveExpiredKeys();
   const { words, afterSuccess } = await row.use(site);
   expect(words[0]).toBe(commandOf(row));
@@ -83,6 +82,15 @@ export async function runRow(site: Site, row: Row, keys: Keys): Promise<Keys> {
     ).toEqual([]);
   await untilReplicated(site.live.ports);
   return after;
+}
+
+/**
+ * Redis 6 itself can be down for a moment at any CLUSTER FAILOVER. So can 6.0 if a master hears that it has lost its
+ * last slot before trib has told the other nodes. See docs/reference/server-bugs.md.
+ */
+function mayBeDown({ engine }: Site, row: Row): boolean {
+  if (engine === 'redis-6' && ['scale', 'drain', 'del-node --drain'].includes(row.name)) return true;
+  return isRedis6(engine) && ['failover', 'replace-node', 'restart'].includes(commandOf(row));
 }
 
 export const commandOf = ({ name }: Row): string => name.split(/[ ,]/, 1).join();
