@@ -45,7 +45,8 @@ async function runTable(
 for (let lane = 0; lane < lanes; lane++)
   describe.concurrent('No command harms a server, a key or an application', () => {
     for (const engine of servers.filter((_, index) => index % lanes === lane)) {
-      const options = { ...needs(engine), timeout: 600_000, concurrent: false };
+      // A release takes about four minutes, and over ten on a slow machine beside other test files.
+      const options = { ...needs(engine), timeout: 1_200_000, concurrent: false };
       const rule = furtherRules[engine];
       if (rule === undefined) it(`on ${titleOf(engine)}`, options, (test) => runTable(engine, test));
       else
