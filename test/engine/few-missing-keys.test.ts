@@ -17,16 +17,28 @@ interface Story {
   readonly onSource?: readonly string[];
   /** The commands that a client sends to the target as soon as that owns the slot. */
   readonly onTarget?: readonly string[][];
+  /** The commands that it sends to the target after trib has looked for the keys there, as it does after a write. */
+  readonly afterArrival?: readonly string[][];
   /** The number of keys that the target drops. */
   readonly dropped?: number;
+  /** The number of keys in the slot. */
+  readonly size?: number;
+  /** By default they have an expiry, which the import sets with PEXPIREAT. A client could delete a key with that. */
+  readonly expiry?: readonly string[];
 }
 
-function moveWith({ onSource, onTarget = [], dropped = 0 }: Story) {
+function moveWith({
+  onSource,
+  onTarget = [],
+  afterArrival = [],
+  dropped = 0,
+  size = keys.length,
+  expiry = ['EX', '3600'],
+}: Story) {
   return simulate(seed, async (world) => {
     const cluster = await startCluster({ masters: 2 });
     const [source, target] = cluster.nodes as [TestNode, TestNode];
-    // The import sets each expiry with PEXPIREAT, which a client could use to delete a key.
-    await source.send(keys.map((key) => ['SET', key, 'v', 'EX', 3600]));
+    await source.send(keys.slice(0, size).map((key) => ['SET', key, 'v', ...expiry]));
     const client = async (): Promise<void> => {
       if (onSource !== undefined) await source.send([[...onSource]]);
       const isServed = () =>
@@ -36,6 +48,11 @@ function moveWith({ onSource, onTarget = [], dropped = 0 }: Story) {
         );
       while (!(await isServed()));
       await target.send([...onTarget]);
+      if (afterArrival.length === 0) return;
+      const lookups = async () =>
+        /cmdstat_pttl:calls=(\d+)/.exec(`${await target.call('INFO', 'commandstats')}`)?.[1];
+      while (Number((await lookups()) ?? 0) < size);
+      await target.send([...afterArrival]);
     };
     let sending: Promise<void> | undefined;
     let toDrop = dropped;
@@ -65,6 +82,11 @@ const eight = keys.slice(0, 8);
 
 it.each<[string, Story]>([
   ['deletes eight keys with one command', { onTarget: [['UNLINK', ...eight]] }],
+  ['deletes all twelve keys of the slot', { size: 12, onTarget: [['DEL', ...keys]] }],
+  [
+    'deletes sixty keys that have arrived',
+    { onSource: ['SET', '{b}new', 'v'], expiry: [], afterArrival: [['DEL', ...keys]] },
+  ],
   [
     'takes eight jobs from its queue',
     { onSource: ['GETDEL', '{b}done'], onTarget: eight.map((key) => ['GETDEL', key]) },
@@ -73,7 +95,7 @@ it.each<[string, Story]>([
     'ends two sessions with PEXPIREAT',
     { onSource: ['SET', '{b}new', 'v'], onTarget: keys.slice(0, 2).map((key) => ['PEXPIREAT', key, '1']) },
   ],
-])('A move succeeds if an application %s right after the hand-over', async (_, story) => {
+])('A move succeeds if an application %s after the hand-over', async (_, story) => {
   expect(await moveWith(story)).toMatchObject({ code: 0 });
 });
 
@@ -84,6 +106,11 @@ it.each<[string, Story, string]>([
     'At least 1 of the keys that were sent are not on their target',
   ],
   ['25 keys beside an application that deletes', { dropped: 25, onSource: ['DEL', '{b}done'] }, '25 of 60'],
+  [
+    'keys that have arrived, although no client has deleted one',
+    { onSource: ['SET', '{b}new', 'v'], expiry: [], afterArrival: [['CLUSTER', 'FLUSHSLOT', `${slot}`]] },
+    '60 of the keys that were sent are not on their target',
+  ],
 ])('A move fails if its target drops %s', async (_, story, message) => {
   expect(await moveWith(story)).toEqual({ code: 1, text: expect.stringContaining(message) });
 });

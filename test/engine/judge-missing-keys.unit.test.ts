@@ -50,7 +50,7 @@ describe('Keys that vanish from a target which has acknowledged them', () => {
     ['complete', 'as many pops', { counted: 9000, isBound: true }],
     ['vanishing', 'far fewer pops', { counted: 1000, isBound: true }],
     ['vanishing', 'deletions only on the source', { counted: 0, isBound: true }],
-    ['vanishing', 'an atomic migration, a restart or an eviction', undefined],
+    ['vanishing', 'a restart or an eviction', undefined],
     ['unchecked', 'commands that the server does not report', 'hidden'],
   ] as const)('are %s after %s', (verdict, _, removals) => {
     expect(verdictAfter(removals)).toBe(verdict);
@@ -62,20 +62,17 @@ describe('Keys that vanish from a target which has acknowledged them', () => {
   });
 });
 
-describe('Keys that are missing after an atomic migration beside clients that delete', () => {
+describe('Keys that are missing right after an atomic migration beside clients that delete', () => {
   const deleting = { removals: { counted: 1, isBound: false }, areClientsDeleting: true };
 
   it.each([
     ['complete', 20, 100, 100],
-    ['alarming', 21, 100, 100],
-    ['alarming', 12, 20, 20],
-    ['alarming', 12, 2000, 20_000],
+    ['in doubt', 21, 100, 100],
+    ['in doubt', 12, 2000, 20_000],
   ])('are %s if they are %d of a sample of %d, which stands for %d keys', (verdict, missing, asked, sent) => {
     const plan = { ...deleting, sent, found: sent, missing };
-    const [some, none] = [of(missing, asked), of(0, asked)];
-    const atOnce = verdictOn(plan, { arrivals: some, control: of(0, 3 * asked), later: none });
-    const later = verdictOn(plan, { arrivals: none, later: some });
-    expect([atOnce, later]).toEqual(verdict === 'complete' ? [verdict, verdict] : ['in doubt', 'vanishing']);
+    const sample = { arrivals: of(missing, asked), control: of(0, 3 * asked), later: of(0, asked) };
+    expect(verdictOn(plan, sample)).toBe(verdict);
   });
 });
 

@@ -54,6 +54,8 @@ export interface Observations {
    * target has acknowledged every key, has kept its run ID and history, and has evicted nothing.
    */
   readonly sinceAcknowledged?: Removals | 'hidden' | undefined;
+  /** Takes its place after an atomic migration, but only for the keys that trib has seen on their target. */
+  readonly sinceArrival?: Removals | undefined;
   /** True if clients have deleted keys beside an atomic migration, and each server has kept its run ID and history. */
   readonly areClientsDeleting?: boolean;
   /** The part of `removals` that an atomic migration has caused. It can only have removed keys that had expired. */
@@ -85,6 +87,7 @@ export function judgeLastingKeys(observed: Observations, mayHaveGotExpiry: boole
     ...observed,
     // Ignore the deletions by clients, because the servers do not say whether those keys had an expiry.
     sinceAcknowledged: undefined,
+    sinceArrival: undefined,
     areClientsDeleting: false,
     removals: { ...removals, isBound: removals.isBound && !mayHaveGotExpiry },
   });
@@ -129,9 +132,7 @@ function judgeSamples(observed: Observations): MissingKeysVerdict {
     if (areFewAndDeleted(arrivals, observed)) continue;
     // A cache evicts in a burst while keys arrive, so the time afterwards is no fair comparison.
     if (arrivals.missing > evicted && !areArrivalsExplained(arrivals, control, removals))
-      return doubt(
-        `${arrivals.missing} of ${arrivals.asked} sampled keys were not on ${name} right after their arrival, and ${control.missing} of ${control.asked} vanished in as much time afterwards`,
-      );
+      return doubtOnArrival(name, arrivals, control);
   }
   // A server counts at least one expired field for each hash that expiry has emptied.
   if (emptied > removals.counted)
@@ -153,8 +154,8 @@ function judgeSamples(observed: Observations): MissingKeysVerdict {
 
 /** Judges the sampled keys that had arrived, and are missing at the end. */
 function judgeVanished(later: Share, observed: Observations): MissingKeysVerdict {
-  const { sent, removals, staying } = observed;
-  if (areFewAndDeleted(later, observed)) return { is: 'complete' };
+  const { sent, removals, staying, sinceArrival } = observed;
+  if (sinceArrival !== undefined && explainMissingKeys(sinceArrival, observed)) return { is: 'complete' };
   // Scale the missing keys of the sample up to all keys, and halve that to allow for sampling error.
   const exceedsRemovals = later.missing > 0 && (later.missing * sent) / later.asked / 2 > removals.counted;
   if (!exceedsRemovals && chanceOf(later, staying) >= lossChance) return { is: 'complete' };
@@ -166,9 +167,9 @@ function judgeVanished(later: Share, observed: Observations): MissingKeysVerdict
   return { ...doubt(why), is: 'vanishing' };
 }
 
-/** True if clients delete keys, at most half of the sample is missing, and that stands for only a few keys of the plan. */
-function areFewAndDeleted({ asked, missing }: Share, observed: Observations): boolean {
-  if (observed.areClientsDeleting !== true || missing > asked / 2) return false;
+/** True if clients delete keys, and those that the sample lacks stand for only a few keys of the plan. */
+function areFewAndDeleted({ missing }: Share, observed: Observations): boolean {
+  if (observed.areClientsDeleting !== true) return false;
   const sampled = sumOf(observed.samples, ({ arrivals }) => arrivals.asked);
   return missing * Math.max(1, observed.sent / sampled) <= fewKeys;
 }
@@ -187,6 +188,16 @@ function unchecked(reason: string): MissingKeysVerdict {
 
 function doubt(reason: string): { readonly is: 'in doubt'; readonly why: string } {
   return { is: 'in doubt', why: `trib cannot tell whether keys were lost: ${reason}.` };
+}
+
+function doubtOnArrival(name: string, arrivals: Share, control: Share): MissingKeysVerdict {
+  const afterwards =
+    control.asked === 0
+      ? ''
+      : `, and ${control.missing} of ${control.asked} vanished in as much time afterwards`;
+  return doubt(
+    `${arrivals.missing} of ${arrivals.asked} sampled keys were not on ${name} right after their arrival${afterwards}`,
+  );
 }
 
 /** Missing keys beyond removals and expiries. Allows for some expiries even if the sample has none. */

@@ -43,6 +43,8 @@ interface OfServer extends Common {
 interface Statistics extends Common {
   /** The removals by clients on the targets. */
   readonly onTargets: ClientRemovals;
+  /** The same without the calls that an atomic migration may have made. */
+  readonly besideImport: Removals | undefined;
   readonly ifAtomic: Pick<Observations, 'areClientsDeleting' | 'importCalls'>;
 }
 
@@ -67,7 +69,8 @@ export async function askStatistics(
   const isSource = (server: Server | undefined): boolean =>
     server !== undefined && flows.every(({ target }) => target !== server);
   const sources = all.filter((_, index) => isSource(servers[index]));
-  const ofTargets = all.filter((_, index) => !isSource(servers[index])).map(({ byClients }) => byClients);
+  const targets = all.filter((_, index) => !isSource(servers[index]));
+  const ofTargets = targets.map(({ byClients }) => byClients);
   const known = ofTargets.filter((one) => typeof one === 'object');
   const whole = known.length === ofTargets.length ? addRemovals(known) : 'hidden';
   return {
@@ -75,6 +78,13 @@ export async function askStatistics(
     evictions: addEvictions(...all.map(({ evictions }) => evictions)),
     mayHaveSetExpiry: all.some((one) => one.mayHaveSetExpiry),
     onTargets: ofTargets.includes(undefined) ? undefined : whole,
+    besideImport:
+      whole === 'hidden'
+        ? undefined
+        : {
+            ...whole,
+            counted: Math.max(0, whole.counted - sumOf(targets, ({ importCalls }) => importCalls)),
+          },
     ifAtomic: besideAtomicMigration(all, sources),
   };
 }
