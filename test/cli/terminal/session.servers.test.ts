@@ -132,8 +132,14 @@ describe.each([80, 120])('a session of %i columns', needs('redis-server'), (colu
     for (const index of [2, 0, 1]) await call(index, 'CLUSTER', 'DELSLOTS', 16_383);
     await keeps(await terminal.run(`trib check ${live.seed}`), '15-check-broken');
     await keeps(await terminal.run(`trib fix ${live.seed} --yes`), '16-fix');
+    const setNodeTimeout = (ms: number) =>
+      Promise.all([0, 1, 3, 4, 5].map((index) => call(index, 'CONFIG', 'SET', 'cluster-node-timeout', ms)));
+    // The screen is from before the other masters notice the failure, and trib can take over a second to start.
+    await setNodeTimeout(20_000);
     await live.kill(2);
-    await keeps(await terminal.run(`trib check ${live.seed}`), '17-check-master-away');
+    const away = await terminal.run(`trib check ${live.seed}`);
+    await setNodeTimeout(1000);
+    await keeps(away, '17-check-master-away');
   });
 
   it('watches a failover', async () => {
