@@ -10,7 +10,7 @@ import { adviceKey, distinctAdvice, joinText, orWithFlag, say } from '../../core
 import { sumOf } from '../../core/collections.ts';
 import { isCausedBy, TribError } from '../../core/errors.ts';
 import type { FailureReport } from '../../plan/reports.ts';
-import { type Facts, isWritten } from '../../preflight/facts.ts';
+import { type Facts, type Flow, isWritten } from '../../preflight/facts.ts';
 import { FailoverUndone } from '../failovers/undone-failovers.ts';
 import type { Tally } from '../tally.ts';
 import {
@@ -33,7 +33,7 @@ export async function* accountForKeys(
   records: Records,
   pool: ClientPool,
 ): AsyncGenerator<TribEvent, Harm> {
-  const { tally, guards, journal } = records;
+  const { tally, journal } = records;
   const { reported } = journal;
   for (const message of distinctAdvice(reported.map((one) => one.message)))
     yield warning(say`An earlier run has reported this, and this one has not checked it again: ${message}`);
@@ -50,53 +50,77 @@ export async function* accountForKeys(
       yield { type: 'accounted', sent: 0, found: null, evicted: 0, leftOnSource: null, ...found, ...earlier };
     return { errors: losses, reason: reasonOf(losses, found.failures) };
   }
-  const recount = new Recount(facts, pool.withoutRetries());
-  try {
-    await Promise.all(guards.all.map(({ spotCheck }) => spotCheck.settle()));
-    const counts = await recount.count(flows, tally);
-    if (tally.isComplete) yield* await warnOfRestartedSources(flows, recount);
-    yield* await warnOfRefusedWrites(flows, recount);
-    const evictions = await findEvictions(flows, facts, guards, recount);
-    const evicted = sumOf(evictions, ({ keys }) => keys);
-    const damage = [
-      ...journal.damage,
-      ...(tally.isComplete ? await doubtsAboutUnsaved(journal, recount) : []),
-    ];
-    // A sync copies again what a target has lost, and compares both sides itself.
-    const { losses, prevented, ...found }: Losses =
-      facts.plan.operation === 'sync'
-        ? { losses: [], missing: [] }
-        : withEvictionDoubt(
-            await findLosses({ ...records, damage, facts, flows, counts, evicted, recount }),
-            doubtAboutEvicted(facts, guards.all),
-          );
-    const { shortfall: _, ...numbers } = counts;
-    const isSound =
-      tally.failure === undefined && losses.length + evicted + reported.length === 0 && !('doubt' in found);
-    const unchecked = tally.isComplete ? [] : await findUnchecked(flows, journal, recount, tally.failure);
-    const onSource = await countSourceEvictions(flows, recount);
-    journal.addUnjournaled(findUnjournaled(facts, journal, tally));
-    const unjournaledSlots = journal.unjournaled.ranges();
-    const failures = [...(found.failures ?? []), ...doubtsOfStop(tally.failure)];
-    yield {
-      type: 'accounted',
-      ...numbers,
-      evicted,
-      ...(withUnknownEvictions(flows).length > 0 && { evictionsUnknown: true }),
-      ...found,
-      ...(failures.length > 0 && { failures }),
-      ...(unjournaledSlots.length > 0 && { unjournaledSlots }),
-      ...earlier,
-      ...(onSource.any > 0 && { evictedOnSource: onSource.any }),
-      ...(unchecked.length > 0 && { unchecked }),
-      ...(isSound && { verdict: verdictOn(counts, onSource, facts, prevented) }),
-    };
-    const unaccepted = evictions.flatMap(({ loss }) => loss ?? []);
-    const errors = [...unaccepted, ...losses, ...unacceptedDoubts({ ...found, losses }, facts, tally)];
-    return { errors, reason: unaccepted.length > 0 ? 'keys-lost' : reasonOf(errors, failures) };
-  } finally {
-    recount.pool.close();
-  }
+  const take = (): Promise<Taken> => {
+    const recount = new Recount(facts, pool.withoutRetries());
+    return takeAccount(facts, flows, records, recount).finally(() => recount.pool.close());
+  };
+  const first = await take();
+  const { warnings, account, harm } = first.isOutdated ? await take() : first;
+  yield* warnings;
+  yield { ...account, ...earlier };
+  return harm;
+}
+
+type Accounted = Extract<TribEvent, { readonly type: 'accounted' }>;
+
+interface Taken {
+  readonly warnings: readonly TribEvent[];
+  readonly account: Accounted;
+  readonly harm: Harm;
+  /** A target has failed since its keys were counted. */
+  readonly isOutdated: boolean;
+}
+
+async function takeAccount(
+  facts: Facts,
+  flows: readonly Flow[],
+  records: Records,
+  recount: Recount,
+): Promise<Taken> {
+  const { tally, guards, journal } = records;
+  await Promise.all(guards.all.map(({ spotCheck }) => spotCheck.settle()));
+  const counts = await recount.count(flows, tally);
+  const warnings = [
+    ...(tally.isComplete ? await warnOfRestartedSources(flows, recount) : []),
+    ...(await warnOfRefusedWrites(flows, recount)),
+  ];
+  const evictions = await findEvictions(flows, facts, guards, recount);
+  const evicted = sumOf(evictions, ({ keys }) => keys);
+  const damage = [...journal.damage, ...(tally.isComplete ? await doubtsAboutUnsaved(journal, recount) : [])];
+  // A sync copies again what a target has lost, and compares both sides itself.
+  const { losses, prevented, ...found }: Losses =
+    facts.plan.operation === 'sync'
+      ? { losses: [], missing: [] }
+      : withEvictionDoubt(
+          await findLosses({ ...records, damage, facts, flows, counts, evicted, recount }),
+          doubtAboutEvicted(facts, guards.all),
+        );
+  const { shortfall: _, ...numbers } = counts;
+  const isSound =
+    tally.failure === undefined &&
+    losses.length + evicted + journal.reported.length === 0 &&
+    !('doubt' in found);
+  const unchecked = tally.isComplete ? [] : await findUnchecked(flows, journal, recount, tally.failure);
+  const onSource = await countSourceEvictions(flows, recount);
+  journal.addUnjournaled(findUnjournaled(facts, journal, tally));
+  const unjournaledSlots = journal.unjournaled.ranges();
+  const failures = [...(found.failures ?? []), ...doubtsOfStop(tally.failure)];
+  const account: Accounted = {
+    type: 'accounted',
+    ...numbers,
+    evicted,
+    ...(withUnknownEvictions(flows).length > 0 && { evictionsUnknown: true }),
+    ...found,
+    ...(failures.length > 0 && { failures }),
+    ...(unjournaledSlots.length > 0 && { unjournaledSlots }),
+    ...(onSource.any > 0 && { evictedOnSource: onSource.any }),
+    ...(unchecked.length > 0 && { unchecked }),
+    ...(isSound && { verdict: verdictOn(counts, onSource, facts, prevented) }),
+  };
+  const unaccepted = evictions.flatMap(({ loss }) => loss ?? []);
+  const errors = [...unaccepted, ...losses, ...unacceptedDoubts({ ...found, losses }, facts, tally)];
+  const reason = unaccepted.length > 0 ? 'keys-lost' : reasonOf(errors, failures);
+  return { warnings, account, harm: { errors, reason }, isOutdated: recount.isOutdated };
 }
 
 /**

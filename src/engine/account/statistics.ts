@@ -62,12 +62,12 @@ export async function askStatistics(
   recount: Recount,
 ): Promise<Statistics> {
   const servers = serversOf(flows);
-  const all = await Promise.all(servers.map((server) => askServer(server, recount)));
+  const isSource = (server: Server | undefined): boolean =>
+    server !== undefined && flows.every(({ target }) => target !== server);
+  const all = await Promise.all(servers.map((server) => askServer(server, !isSource(server), recount)));
   // The successor of a target has no statistics from before the plan.
   const sampled = guards.filter(({ spotCheck }) => spotCheck.of.any.arrivals.asked > 0);
   if (sampled.some((guard) => servers.every(({ id }) => id !== guard.id))) all.push(ofUnknownServer);
-  const isSource = (server: Server | undefined): boolean =>
-    server !== undefined && flows.every(({ target }) => target !== server);
   const sources = all.filter((_, index) => isSource(servers[index]));
   const targets = all.filter((_, index) => !isSource(servers[index]));
   const ofTargets = targets.map(({ byClients }) => byClients);
@@ -104,9 +104,11 @@ function besideAtomicMigration(
   return areSourcesIdle ? { importCalls: sumOf(all, ({ importCalls }) => importCalls) } : {};
 }
 
-async function askServer(server: Server, recount: Recount): Promise<OfServer> {
+async function askServer(server: Server, isTarget: boolean, recount: Recount): Promise<OfServer> {
   const ask = async (client: NodeClient): Promise<OfServer> => {
-    const now = (await askInfo(client)) ?? new Map();
+    const answer = await askInfo(client);
+    if (isTarget) await recount.noteLaterInfo(server, answer);
+    const now = answer ?? new Map();
     const removals = await askRemovals(client, server.info, now);
     return {
       removals,

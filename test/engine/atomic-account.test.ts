@@ -19,6 +19,8 @@ interface Story {
   readonly onTarget?: readonly string[][];
   /** The commands that it sends to the target after trib has looked for the keys there, as it does after a write. */
   readonly afterArrival?: readonly string[][];
+  /** Happens to the target when trib has counted the keys, and looks for its sample a last time. */
+  readonly afterCount?: (target: TestNode) => Promise<unknown>;
   /** The number of keys that the target drops. */
   readonly dropped?: number;
   /** The number of keys in the slot. */
@@ -31,6 +33,7 @@ function moveWith({
   onSource,
   onTarget = [],
   afterArrival = [],
+  afterCount,
   dropped = 0,
   size = keys.length,
   expiry = ['EX', '3600'],
@@ -55,8 +58,10 @@ function moveWith({
       await target.send([...afterArrival]);
     };
     let sending: Promise<void> | undefined;
+    let failing: Promise<unknown> | undefined;
     let toDrop = dropped;
     world.network.watch((_, packet) => {
+      if (packet.includes('ASKING')) failing ??= afterCount?.(target);
       for (const found of packet.latin1Slice().matchAll(migrated)) {
         sending ??= client();
         // A dropped key arrives under another name.
@@ -73,7 +78,7 @@ function moveWith({
         }),
       }),
     );
-    await sending;
+    await Promise.all([sending, failing]);
     return { code, text };
   });
 }
@@ -113,4 +118,16 @@ it.each<[string, Story, string]>([
   ],
 ])('A move fails if its target drops %s', async (_, story, message) => {
   expect(await moveWith(story)).toEqual({ code: 1, text: expect.stringContaining(message) });
+});
+
+it.each<[string, NonNullable<Story['afterCount']>]>([
+  ['dies', (target) => target.kill()],
+  ['restarts empty', (target) => target.kill().then(() => target.restart({ data: false }))],
+])('A move fails if its target %s after the keys were counted', async (_, afterCount) => {
+  expect(await moveWith({ onSource: ['SET', '{b}new', 'v'], afterCount })).toMatchObject({ code: 1 });
+});
+
+it('A move succeeds if its target only closes its connections after the keys were counted', async () => {
+  const afterCount = (target: TestNode) => target.call('CLIENT', 'KILL', 'TYPE', 'normal');
+  expect(await moveWith({ onSource: ['SET', '{b}new', 'v'], afterCount })).toMatchObject({ code: 0 });
 });
