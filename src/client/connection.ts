@@ -25,13 +25,10 @@ import {
   ReplyError,
   withoutArguments,
 } from './command.ts';
-import { type DialOptions, dial, reset } from './dial.ts';
+import { type DialOptions, dial, LATE_MS, reset } from './dial.ts';
 import { ReplyParser } from './reply-parser.ts';
 import { readPackedScan } from './scan-page.ts';
 import { certificateOf, isOfPublicAuthority, isServerOnly, tlsFailure, tlsGuess } from './tls.ts';
-
-/** Timers are later than this only if the process was busy. */
-const LATE_MS = 100;
 
 /** A command without a reply for this long may not have left this machine. */
 const OVERDUE_MS = 1000;

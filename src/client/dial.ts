@@ -12,6 +12,9 @@ import { ConnectionBroke, ConnectionLost, ifFailed, LocalFailure } from './comma
 import { openTunnel, type SocksProxy, tunnelQuestion } from './proxy.ts';
 import { certificateOf, openTlsSocket, plainPortHint, type TlsSettings, tlsFailure } from './tls.ts';
 
+/** A timer that is later than this shows that this process was busy or suspended. */
+export const LATE_MS = 100;
+
 export interface DialOptions {
   /** The TLS settings of the connection. Undefined: connect without TLS. */
   readonly tls: TlsSettings | undefined;
@@ -183,7 +186,13 @@ function openSocket(
       socket.destroy();
       reject(error);
     };
-    const timer = clock.after(timeoutMs, () => fail(connectTimeout(address, timeoutMs, socket.connecting)));
+    const giveUp = (): void => fail(connectTimeout(address, timeoutMs, socket.connecting));
+    const dueMs = clock.monotonicMs() + timeoutMs;
+    let timer = clock.after(timeoutMs, () => {
+      // A busy process has not seen yet whether the node has accepted, so it waits once more.
+      if (clock.monotonicMs() - dueMs > LATE_MS) timer = clock.after(timeoutMs, giveUp);
+      else giveUp();
+    });
     // Node.js verifies the certificate at this event, and closes the socket before it reports a fault.
     let shown: ReturnType<typeof certificateOf>;
     socket.prependOnceListener('secure', () => {

@@ -1,7 +1,8 @@
-/** How trib opens and ends connections with TLS. */
+/** How trib opens and ends connections, mostly with TLS. */
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import type { AddressInfo } from 'node:net';
+import { setImmediate } from 'node:timers/promises';
 import { createSecureContext, createServer } from 'node:tls';
 import { afterAll, expect, it } from 'vitest';
 import { dial, reset } from '../../src/client/dial.ts';
@@ -54,4 +55,18 @@ it('resets the TCP connection, so that the kernel delivers nothing later', async
   const ending = once(accepted.resume(), 'end');
   reset(socket);
   await expect(ending).rejects.toThrow('ECONNRESET');
+});
+
+it('does not blame a node if this process was too busy to notice the connection', async () => {
+  const server = createServer(trusted);
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  const { port } = server.address() as AddressInfo;
+  // From here, the event loop runs its timers before it reads the sockets.
+  await setImmediate();
+  const dialing = dial({ host: '127.0.0.1', port }, systemClock, { tls: undefined, connectTimeoutMs: 50 });
+  await new Promise((resolve) => process.nextTick(resolve));
+  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 500);
+  const socket = await dialing.finally(() => server.close());
+  expect(socket.remotePort).toBe(port);
+  socket.destroy();
 });
