@@ -54,7 +54,7 @@ export interface Observations {
    * target has acknowledged every key, has kept its run ID and history, and has evicted nothing.
    */
   readonly sinceAcknowledged?: Removals | 'hidden' | undefined;
-  /** Takes its place after an atomic migration, but only for the keys that trib has seen on their target. */
+  /** Replaces `sinceAcknowledged` after an atomic migration. It explains only keys that trib has seen on their target. */
   readonly sinceArrival?: Removals | undefined;
   /** True if clients have deleted keys beside an atomic migration, and each server has kept its run ID and history. */
   readonly areClientsDeleting?: boolean;

@@ -43,7 +43,7 @@ interface OfServer extends Common {
 interface Statistics extends Common {
   /** The removals by clients on the targets. */
   readonly onTargets: ClientRemovals;
-  /** The same without the calls that an atomic migration may have made. */
+  /** The removals on the targets, without the calls that an atomic migration may have made. */
   readonly besideImport: Removals | undefined;
   readonly ifAtomic: Pick<Observations, 'areClientsDeleting' | 'importCalls'>;
 }
