@@ -32,6 +32,8 @@ export class Directory {
   readonly runIds = new Map<string, string>();
   /** The IDs of the nodes whose run ID has changed. */
   readonly restarted = new Set<string>();
+  /** By node ID: the run ID and key count of each target when the latest plan had its keys counted. */
+  readonly countedTargets = new Map<string, { readonly runId: string; readonly keys: number }>();
   /** By node ID. */
   readonly detours = new Map<string, Detour>();
   /**

@@ -8,7 +8,8 @@ import { runToEnd } from './scene.ts';
 
 const seed = 1;
 const slot = keySlot('{b}');
-const keys = Array.from({ length: 60 }, (_, index) => `{b}key${index}`);
+const keysOf = (length: number) => Array.from({ length }, (_, index) => `{b}key${index}`);
+const keys = keysOf(60);
 /** The name of a key in the stream of the migration, up to "key". */
 const migrated = /(?:SET|RESTORE)\r\n\$\d+\r\n\{b\}(?=key)/g;
 
@@ -21,10 +22,14 @@ interface Story {
   readonly afterArrival?: readonly string[][];
   /** Happens to the target when trib has counted the keys, and looks for its sample a last time. */
   readonly afterCount?: (target: TestNode) => Promise<unknown>;
+  /** Happens to the target when trib has printed its account, before the final survey. */
+  readonly afterAccount?: (target: TestNode) => Promise<unknown>;
   /** The number of keys that the target drops. */
   readonly dropped?: number;
   /** The number of keys in the slot. */
   readonly size?: number;
+  /** The number of keys in another slot of the source. */
+  readonly staying?: number;
   /** By default they have an expiry, which the import sets with PEXPIREAT. A client could delete a key with that. */
   readonly expiry?: readonly string[];
 }
@@ -34,14 +39,17 @@ function moveWith({
   onTarget = [],
   afterArrival = [],
   afterCount,
+  afterAccount,
   dropped = 0,
   size = keys.length,
+  staying = 0,
   expiry = ['EX', '3600'],
 }: Story) {
   return simulate(seed, async (world) => {
     const cluster = await startCluster({ masters: 2 });
     const [source, target] = cluster.nodes as [TestNode, TestNode];
-    await source.send(keys.slice(0, size).map((key) => ['SET', key, 'v', ...expiry]));
+    await source.send(keysOf(size).map((key) => ['SET', key, 'v', ...expiry]));
+    await source.send(Array.from({ length: staying }, (_, index) => ['SET', `{c}${index}`, 'v']));
     const client = async (): Promise<void> => {
       if (onSource !== undefined) await source.send([[...onSource]]);
       const isServed = () =>
@@ -61,9 +69,9 @@ function moveWith({
     let failing: Promise<unknown> | undefined;
     let toDrop = dropped;
     world.network.watch((_, packet) => {
+      if (packet.includes('SLOTSRANGE')) sending ??= client();
       if (packet.includes('ASKING')) failing ??= afterCount?.(target);
       for (const found of packet.latin1Slice().matchAll(migrated)) {
-        sending ??= client();
         // A dropped key arrives under another name.
         if (toDrop-- > 0) packet.write('nil', found.index + found[0].length);
       }
@@ -77,7 +85,9 @@ function moveWith({
           options: { ...defaultMoveOptions, engine: 'atomic' },
         }),
       }),
+      (event) => event.type === 'accounted' && afterAccount?.(target),
     );
+    expect(sending, 'the client').toBeDefined();
     await Promise.all([sending, failing]);
     return { code, text };
   });
@@ -110,6 +120,16 @@ it.each<[string, Story, string]>([
     { dropped: 1 },
     'At least 1 of the keys that were sent are not on their target',
   ],
+  [
+    'keys with an expiry that have arrived, while other keys stay',
+    {
+      onSource: ['SET', '{b}new', 'v'],
+      size: 200,
+      staying: 200,
+      afterArrival: [['CLUSTER', 'FLUSHSLOT', `${slot}`]],
+    },
+    '200 of 200 sampled keys have vanished',
+  ],
   ['25 keys beside an application that deletes', { dropped: 25, onSource: ['DEL', '{b}done'] }, '25 of 60'],
   [
     'keys that have arrived, although no client has deleted one',
@@ -130,4 +150,18 @@ it.each<[string, NonNullable<Story['afterCount']>]>([
 it('A move succeeds if its target only closes its connections after the keys were counted', async () => {
   const afterCount = (target: TestNode) => target.call('CLIENT', 'KILL', 'TYPE', 'normal');
   expect(await moveWith({ onSource: ['SET', '{b}new', 'v'], afterCount })).toMatchObject({ code: 0 });
+});
+
+it('A move fails if the final survey shows that its target has restarted without its keys', async () => {
+  expect(await moveWith({ afterAccount: (target) => target.restart({ data: false }) })).toEqual({
+    code: 1,
+    text: expect.stringContaining('has restarted since its keys were counted. It has 0 keys, and had 60.'),
+  });
+});
+
+it.each<[string, NonNullable<Story['afterAccount']>]>([
+  ['restarted with its keys', (target) => target.restart()],
+  ['lost its keys to a client', (target) => target.call('FLUSHALL')],
+])('A move succeeds if the final survey shows that its target has %s', async (_, afterAccount) => {
+  expect(await moveWith({ afterAccount })).toMatchObject({ code: 0 });
 });

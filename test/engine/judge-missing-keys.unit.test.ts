@@ -12,7 +12,9 @@ import { removalsBetween, unknownRemovals } from '../../src/survey/removals.ts';
 const of = (missing: number, asked = sampleSize) => ({ asked, missing });
 const busy = { counted: 50_000, isBound: false };
 
-function verdictOn(changes: Partial<Observations>, sample: Partial<TargetSample> = {}): string {
+const verdictOn = (...given: Parameters<typeof judged>): string => judged(...given).is;
+
+function judged(changes: Partial<Observations>, sample: Partial<TargetSample> = {}) {
   const samples = [
     {
       name: 'B',
@@ -32,7 +34,7 @@ function verdictOn(changes: Partial<Observations>, sample: Partial<TargetSample>
     removals: { counted: 0, isBound: true },
     staying: of(0),
     ...changes,
-  }).is;
+  });
 }
 
 describe('Keys that vanish from a target which has acknowledged them', () => {
@@ -73,6 +75,13 @@ describe('Keys that are missing right after an atomic migration beside clients t
     const plan = { ...deleting, sent, found: sent, missing };
     const sample = { arrivals: of(missing, asked), control: of(0, 3 * asked), later: of(0, asked) };
     expect(verdictOn(plan, sample)).toBe(verdict);
+  });
+});
+
+it('A doubt mentions no comparison if no key was left to compare with', () => {
+  expect(judged({ missing: 30, removals: busy }, { arrivals: of(30, 30), control: noShare })).toEqual({
+    is: 'in doubt',
+    why: 'trib cannot tell whether keys were lost: 30 of 30 sampled keys were not on B right after their arrival.',
   });
 });
 

@@ -21,7 +21,12 @@ import {
   withUnknownEvictions,
 } from './evictions.ts';
 import { byCounts, findLosses, type Losses, lossesIn, type Records, reportOf } from './find-losses.ts';
-import { doubtsAboutUnsaved, findUnchecked, warnOfRestartedSources } from './late-restarts.ts';
+import {
+  doubtsAboutUnsaved,
+  findUnchecked,
+  rememberTargets,
+  warnOfRestartedSources,
+} from './late-restarts.ts';
 import { Recount } from './recount.ts';
 import { findUnjournaled } from './unjournaled.ts';
 import { verdictOn } from './verdict.ts';
@@ -35,6 +40,7 @@ export async function* accountForKeys(
 ): AsyncGenerator<TribEvent, Harm> {
   const { tally, journal } = records;
   const { reported } = journal;
+  pool.directory.countedTargets.clear();
   for (const message of distinctAdvice(reported.map((one) => one.message)))
     yield warning(say`An earlier run has reported this, and this one has not checked it again: ${message}`);
   const earlier = reported.length > 0 && {
@@ -80,6 +86,7 @@ async function takeAccount(
   const { tally, guards, journal } = records;
   await Promise.all(guards.all.map(({ spotCheck }) => spotCheck.settle()));
   const counts = await recount.count(flows, tally);
+  await rememberTargets(flows, recount);
   const warnings = [
     ...(tally.isComplete ? await warnOfRestartedSources(flows, recount) : []),
     ...(await warnOfRefusedWrites(flows, recount)),

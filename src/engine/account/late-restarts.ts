@@ -20,7 +20,7 @@ import type { Plan } from '../../plan/plan.ts';
 import { distinctNodes, idsOf, nameOfRef, refTo } from '../../plan/steps/step-kind.ts';
 import type { Flow } from '../../preflight/facts.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
-import { hasRestarted, isSameRun } from '../../protocol/text/history.ts';
+import { hasRestarted, isSameRun, runIdOf } from '../../protocol/text/history.ts';
 import { infoKeyCount } from '../../protocol/text/info.ts';
 import { fetchOwnNode } from '../../survey/cluster-nodes.ts';
 import { askInfo } from '../../survey/removals.ts';
@@ -117,4 +117,33 @@ export async function findUnchecked(
   if (failure instanceof TribError && failure.reason === 'keys-in-doubt' && failure.node !== undefined)
     names.add(failure.node);
   return [...names];
+}
+
+/** Records the targets as they were counted, for `refuseEmptiedTargets`. */
+export async function rememberTargets(flows: readonly Flow[], recount: Recount): Promise<void> {
+  const { countedTargets } = recount.pool.directory;
+  const remembering = flows.map(async ({ target }) => {
+    const info = await recount.infoAt(target);
+    if (info !== undefined)
+      countedTargets.set(target.id, { runId: runIdOf(info) ?? '', keys: infoKeyCount(info) });
+  });
+  await Promise.all(remembering);
+}
+
+/** Throws a TribError if a survey after the account shows that a target has restarted, and has fewer keys. */
+export function refuseEmptiedTargets(after: Topology, { directory }: ClientPool): void {
+  for (const [id, before] of directory.countedTargets) {
+    const node = nodeById(after, id);
+    if (node?.role !== 'master' || node.view === undefined) continue;
+    if (!hasRestarted(before, node.view) || node.view.keyCount >= before.keys) continue;
+    const name = nameOfRef(refTo(node));
+    throw new TribError(
+      'failed',
+      `The steps are done, but ${name} has restarted since its keys were counted. It has ${counted(node.view.keyCount, 'key')}, and had ${before.keys}.`,
+      {
+        reason: 'keys-in-doubt',
+        hint: say`Its replicas or a backup may have the others. See ${advice`trib check ${name}`}.`,
+      },
+    );
+  }
 }

@@ -14,6 +14,7 @@ import { isCompared, unmetOf } from '../../plan/requests/unmet.ts';
 import { stepsOf } from '../../plan/steps/kinds.ts';
 import { idsOf } from '../../plan/steps/step-kind.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
+import { refuseEmptiedTargets } from '../account/late-restarts.ts';
 import { surveyMembers } from '../survey-again.ts';
 
 /**
@@ -44,6 +45,7 @@ export async function* confirmRequest(
     const views = after.nodes.flatMap(({ view }) => view ?? []);
     return unmetOf(request, { plan: withNewIds(plan, views), movedEarlier, before, after });
   };
+  if (run.after !== undefined) refuseEmptiedTargets(run.after, pool);
   if (known !== undefined && unmetIn(known).length === 0) return known;
   const after = await poll(() => surveyMembers(membersAfter(run), pool).catch(ifFailed(known)), {
     clock,
@@ -59,6 +61,7 @@ export async function* confirmRequest(
         hint: say`When the nodes are back, run ${advice`trib check ${seedsOf(plan)}`}`,
       },
     );
+  if (after !== known) refuseEmptiedTargets(after, pool);
   const unmet = unmetIn(after);
   if (unmet.length === 0) return after;
   const lines = ['The steps are done, but the request does not hold:', ...unmet.map(({ what }) => what)];
