@@ -2,10 +2,19 @@
 
 import { afterAll, beforeAll, describe, it } from 'vitest';
 import { needs } from '../../helpers/servers/engines.ts';
+import { freePort } from '../../helpers/servers/servers.ts';
 import { Player } from './play.ts';
 import { readExamples } from './read-examples.ts';
 import { isNotRun, scenes } from './scenes.ts';
 import { DocShell } from './shell.ts';
+
+/**
+ * Draws ports until they start again at the lowest. The next ones then ascend as the addresses on a page do, which
+ * matters because trib sorts nodes by address.
+ */
+async function skipToLowestPorts(): Promise<void> {
+  for (let [last, port] = [0, await freePort()]; port > last;) [last, port] = [port, await freePort()];
+}
 
 export function testPage(page: string): void {
   const { engine = 'redis-server', steps = {} } = scenes[page] ?? {};
@@ -13,7 +22,8 @@ export function testPage(page: string): void {
   describe(`the examples of ${page}`, needs('redis-server', engine), () => {
     let shell: DocShell;
     let player: Player;
-    beforeAll(() => {
+    beforeAll(async () => {
+      await skipToLowestPorts();
       shell = new DocShell(engine);
       player = new Player(shell, examples);
     });
