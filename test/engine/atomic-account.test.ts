@@ -97,6 +97,8 @@ const eight = keys.slice(0, 8);
 
 it.each<[string, Story]>([
   ['deletes eight keys with one command', { onTarget: [['UNLINK', ...eight]] }],
+  ['deletes all sixty keys with one command', { expiry: [], onTarget: [['DEL', ...keys]] }],
+  ['drains a queue of forty jobs', { onTarget: keysOf(40).map((key) => ['GETDEL', key]) }],
   ['deletes all twelve keys of the slot', { size: 12, onTarget: [['DEL', ...keys]] }],
   [
     'deletes sixty keys that have arrived',
@@ -130,7 +132,7 @@ it.each<[string, Story, string]>([
     },
     '200 of 200 sampled keys have vanished',
   ],
-  ['25 keys beside an application that deletes', { dropped: 25, onSource: ['DEL', '{b}done'] }, '25 of 60'],
+  ['25 keys while an application deletes one', { dropped: 25, onSource: ['GETDEL', '{b}done'] }, '25 of 60'],
   [
     'keys that have arrived, although no client has deleted one',
     { onSource: ['SET', '{b}new', 'v'], expiry: [], afterArrival: [['CLUSTER', 'FLUSHSLOT', `${slot}`]] },

@@ -36,7 +36,9 @@ export const losses: Scenario = {
     const [source, target] = cluster.nodes as [TestNode, TestNode];
     for (const node of cluster.nodes) await node.call('CONFIG', 'SET', 'cluster-node-timeout', 20_000);
     // All keys in one slot, in a few, or in many. A move that stops still finishes its open slots.
-    const used = moving.slice(0, lostPerMille === 1000 ? undefined : world.pick([1, 8, undefined]));
+    // In an atomic migration, a DEL at the hand-over explains the missing keys of one slot, so a loss needs many.
+    const usesAll = lostPerMille === 1000 || (way === 'atomic' && lostPerMille > 0);
+    const used = moving.slice(0, usesAll ? undefined : world.pick([1, 8, undefined]));
     const keys = [
       ...Array.from({ length: movingKeys }, (_, index) => `${used[index % used.length]}key${index}`),
       ...Array.from({ length: stayingKeys }, (_, index) => `${staying[index % staying.length]}key${index}`),

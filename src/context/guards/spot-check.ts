@@ -153,11 +153,10 @@ export class SpotCheck {
     this.#checks.add(checking);
   }
 
-  /** `imports`: false if the target owns their slots. */
-  async check(keys: readonly SeenKey[], imports = true): Promise<Presence> {
+  async check(keys: readonly SeenKey[]): Promise<Presence> {
     const due = this.#due.splice(0);
     const names = new Set(due.map(({ key }) => key));
-    const all = await this.#ask([...keys, ...due], imports || due.length > 0);
+    const all = await this.ask([...keys, ...due]);
     this.#noteControl(among(all, ({ key }) => names.has(key)));
     return this.noteArrival(among(all, ({ key }) => !names.has(key)));
   }
@@ -181,7 +180,7 @@ export class SpotCheck {
     let done = (): void => {};
     const timer = this.#clock.after(Math.ceil(windowMs * weight), async () => {
       if (weight === 1 && this.missing.length + this.of.any.control.missing === 0) this.#due.push(...keys);
-      else this.#noteControl(await this.#ask(keys), weight);
+      else this.#noteControl(await this.ask(keys), weight);
       this.#controls.delete(timer);
       done();
     });
@@ -203,7 +202,8 @@ export class SpotCheck {
     for (const timer of this.#controls.keys()) timer.cancel();
   }
 
-  async #ask(keys: readonly SeenKey[], imports = true): Promise<Presence> {
+  /** Looks for keys on the target, and records no result. `imports`: false if it owns their slots. */
+  async ask(keys: readonly SeenKey[], imports = true): Promise<Presence> {
     const found = await askPresence(this.#target(), keys, this.#clock, imports);
     this.isDenied ||= found.isDenied;
     return found;

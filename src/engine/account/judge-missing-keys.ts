@@ -142,20 +142,21 @@ function judgeSamples(observed: Observations): MissingKeysVerdict {
   if (samples.some(({ isDenied }) => isDenied) && (found !== sent || removals.counted > 0))
     return unchecked('their counts do not decide it, and it may not look for single keys (PTTL and ASKING)');
 
+  return judgeArrived(unexplained, observed);
+}
+
+/** Judges the keys that had arrived. `unexplained`: how many the counts lack beyond removals and expiries. */
+function judgeArrived(unexplained: number, observed: Observations): MissingKeysVerdict {
+  const { sent, found, samples, removals, staying, sinceArrival } = observed;
   const later = addShares(...samples.map((sample) => sample.later));
+  if (found !== null && sinceArrival !== undefined && explainMissingKeys(sinceArrival, observed))
+    return { is: 'complete' };
   if (later.asked === 0 && (found === null || unexplained > 0))
     return doubt(
       found === null
         ? 'they could not be counted'
         : `${counted(observed.shortfall, 'key')} fewer were found than sent`,
     );
-  return judgeVanished(later, observed);
-}
-
-/** Judges the sampled keys that had arrived, and are missing at the end. */
-function judgeVanished(later: Share, observed: Observations): MissingKeysVerdict {
-  const { sent, removals, staying, sinceArrival } = observed;
-  if (sinceArrival !== undefined && explainMissingKeys(sinceArrival, observed)) return { is: 'complete' };
   // Scale the missing keys of the sample up to all keys, and halve that to allow for sampling error.
   const exceedsRemovals = later.missing > 0 && (later.missing * sent) / later.asked / 2 > removals.counted;
   if (!exceedsRemovals && chanceOf(later, staying) >= lossChance) return { is: 'complete' };

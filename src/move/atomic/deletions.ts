@@ -1,0 +1,60 @@
+/**
+ * Decides whether clients have deleted the sampled keys that are missing right after an atomic migration. A cleanup job
+ * can delete many of them at once and then end, so only the commands that the servers have counted can show it.
+ */
+
+import type { NodeClient } from '../../client/node-client.ts';
+import { keySlot } from '../../protocol/slots/key-slot.ts';
+import type { InfoFields } from '../../protocol/text/info.ts';
+import type { SeenKey } from '../../survey/key-presence.ts';
+import {
+  areContinuous,
+  askRemovals,
+  expiriesBetween,
+  importCallsBetween,
+  type Removals,
+} from '../../survey/removals.ts';
+
+/** A DEL explains at most this many keys, so that a single one cannot hide the loss of a large slot. */
+const maxKeysOfCall = 1000;
+
+/** The INFO of both masters, with the statistics of commands. It is empty if a master has not answered. */
+export type Infos = Readonly<Record<'source' | 'target', InfoFields>>;
+
+/**
+ * Counts the commands with which clients may have removed keys since the source last had the sample (`seen`).
+ * `start` is from before the migration. If a master has restarted or does not tell, none count.
+ */
+export async function askDeletions(
+  { source, target }: Readonly<Record<keyof Infos, NodeClient>>,
+  { start, seen, now }: Readonly<Record<'start' | 'seen' | 'now', Infos>>,
+): Promise<Removals> {
+  if (!areContinuous(start.source, now.source) || !areContinuous(seen.target, now.target))
+    return { counted: 0, isBound: true };
+  const [ofSource, ofTarget] = await Promise.all([
+    askRemovals(source, seen.source, now.source),
+    askRemovals(target, seen.target, now.target),
+  ]);
+  const onSource = ofSource.counted - expiriesBetween(seen.source, now.source);
+  // The import sets expiries, and brings a DEL for each key that has expired on the source.
+  const ofImport = importCallsBetween(seen.target, now.target) + expiriesBetween(start.source, now.source);
+  const onTarget = ofTarget.counted - expiriesBetween(seen.target, now.target) - ofImport;
+  return {
+    counted: Math.max(0, onSource) + Math.max(0, onTarget),
+    isBound: ofSource.isBound && ofTarget.isBound,
+  };
+}
+
+/** True if these calls can have removed the missing keys. `rate`: the sample's share of all keys. Pure. */
+export function canExplain(
+  { counted, isBound }: Removals,
+  missing: readonly SeenKey[],
+  rate: number,
+): boolean {
+  // The missing keys are scaled up to all keys, and halved to allow for sampling error.
+  const estimated = Math.max(missing.length, missing.length / rate / 2);
+  if (isBound) return estimated <= counted;
+  // One command reaches only one slot.
+  const slots = new Set(missing.map(({ key }) => keySlot(key.latin1Slice())));
+  return slots.size <= counted && estimated <= counted * maxKeysOfCall;
+}
