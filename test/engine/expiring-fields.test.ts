@@ -97,7 +97,8 @@ it('The sample of an atomic migration tells such hashes from other keys that do 
   const ends = { source: node, target: node } as Ends;
   await withSpotCheck(ends, new Map([[keySlot('b'), 40]]), context as MoveContext, async () => {
     await expire();
-    await source.call('DEL', '{b}plain0');
+    // A DEL would explain the absence of the key.
+    (source as InProcessNode).parts.databases[0]?.delete('{b}plain0');
   });
   expect([spotCheck.of.any.emptied, spotCheck.missing.map(({ key }) => String(key))]).toEqual([
     20,
