@@ -96,7 +96,13 @@ export interface Account {
 
 /** Why a warning leaves the state of the data unknown. */
 export type Doubt =
-  'no-journal' | 'unchecked-target' | 'shard-given-up' | 'hidden-keys' | 'late-keys' | 'two-masters';
+  | 'no-journal'
+  | 'unchecked-target'
+  | 'emptied-target'
+  | 'shard-given-up'
+  | 'hidden-keys'
+  | 'late-keys'
+  | 'two-masters';
 
 export const failureCauses = [
   'target-failed',

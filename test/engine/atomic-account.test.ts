@@ -30,6 +30,8 @@ interface Story {
   readonly size?: number;
   /** The number of keys in another slot of the source. */
   readonly staying?: number;
+  /** The number of keys in other slots of the source that expire during the migration. */
+  readonly expiring?: number;
   /** By default they have an expiry, which the import sets with PEXPIREAT. A client could delete a key with that. */
   readonly expiry?: readonly string[];
 }
@@ -43,6 +45,7 @@ function moveWith({
   dropped = 0,
   size = keys.length,
   staying = 0,
+  expiring = 0,
   expiry = ['EX', '3600'],
 }: Story) {
   return simulate(seed, async (world) => {
@@ -51,6 +54,14 @@ function moveWith({
     await source.send(keysOf(size).map((key) => ['SET', key, 'v', ...expiry]));
     await source.send(Array.from({ length: staying }, (_, index) => ['SET', `{c}${index}`, 'v']));
     const client = async (): Promise<void> => {
+      const brief = Array.from({ length: expiring }, (_, index) => `{c}brief${index}`);
+      if (expiring > 0)
+        await source.send(
+          brief.flatMap((key) => [
+            ['SET', key, 'v', 'PXAT', 1],
+            ['GET', key],
+          ]),
+        );
       if (onSource !== undefined) await source.send([[...onSource]]);
       const isServed = () =>
         target.call('EXISTS', '{b}').then(
@@ -76,7 +87,7 @@ function moveWith({
         if (toDrop-- > 0) packet.write('nil', found.index + found[0].length);
       }
     });
-    const { code, text } = await runToEnd(
+    const { code, text, error } = await runToEnd(
       reshard({
         seeds: cluster.addresses,
         request: () => ({
@@ -89,7 +100,7 @@ function moveWith({
     );
     expect(sending, 'the client').toBeDefined();
     await Promise.all([sending, failing]);
-    return { code, text };
+    return { code, text, data: error?.data?.summary };
   });
 }
 
@@ -98,6 +109,7 @@ const eight = keys.slice(0, 8);
 it.each<[string, Story]>([
   ['deletes eight keys with one command', { onTarget: [['UNLINK', ...eight]] }],
   ['deletes all sixty keys with one command', { expiry: [], onTarget: [['DEL', ...keys]] }],
+  ['deletes them while others expire', { expiry: [], expiring: 5, onTarget: [['DEL', ...keys]] }],
   ['drains a queue of forty jobs', { onTarget: keysOf(40).map((key) => ['GETDEL', key]) }],
   ['deletes all twelve keys of the slot', { size: 12, onTarget: [['DEL', ...keys]] }],
   [
@@ -139,7 +151,7 @@ it.each<[string, Story, string]>([
     '60 of the keys that were sent are not on their target',
   ],
 ])('A move fails if its target drops %s', async (_, story, message) => {
-  expect(await moveWith(story)).toEqual({ code: 1, text: expect.stringContaining(message) });
+  expect(await moveWith(story)).toMatchObject({ code: 1, text: expect.stringContaining(message) });
 });
 
 it.each<[string, NonNullable<Story['afterCount']>]>([
@@ -158,6 +170,7 @@ it('A move fails if the final survey shows that its target has restarted without
   expect(await moveWith({ afterAccount: (target) => target.restart({ data: false }) })).toEqual({
     code: 1,
     text: expect.stringContaining('has restarted since its keys were counted. It has 0 keys, and had 60.'),
+    data: 'Unknown. A target has restarted, and has fewer keys than trib had counted on it.',
   });
 });
 

@@ -64,20 +64,6 @@ describe('Keys that vanish from a target which has acknowledged them', () => {
   });
 });
 
-describe('Keys that are missing right after an atomic migration beside clients that delete', () => {
-  const deleting = { removals: { counted: 1, isBound: false }, areClientsDeleting: true };
-
-  it.each([
-    ['complete', 20, 100, 100],
-    ['in doubt', 21, 100, 100],
-    ['in doubt', 12, 2000, 20_000],
-  ])('are %s if they are %d of a sample of %d, which stands for %d keys', (verdict, missing, asked, sent) => {
-    const plan = { ...deleting, sent, found: sent, missing };
-    const sample = { arrivals: of(missing, asked), control: of(0, 3 * asked), later: of(0, asked) };
-    expect(verdictOn(plan, sample)).toBe(verdict);
-  });
-});
-
 it('A doubt mentions no comparison if no key was left to compare with', () => {
   expect(judged({ missing: 30, removals: busy }, { arrivals: of(30, 30), control: noShare })).toEqual({
     is: 'in doubt',

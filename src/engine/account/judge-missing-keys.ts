@@ -16,8 +16,6 @@ const likelyChance = 0.05;
  * server evict them.
  */
 const maxGivenExpiry = 10;
-/** This many keys of a plan are too few to compare rates of deletion, because a single DEL can remove them all. */
-const fewKeys = 20;
 
 /** The sample of one target. */
 export interface TargetSample {
@@ -56,8 +54,6 @@ export interface Observations {
   readonly sinceAcknowledged?: Removals | 'hidden' | undefined;
   /** Replaces `sinceAcknowledged` after an atomic migration. It explains only keys that trib has seen on their target. */
   readonly sinceArrival?: Removals | undefined;
-  /** True if clients have deleted keys beside an atomic migration, and each server has kept its run ID and history. */
-  readonly areClientsDeleting?: boolean;
   /** The part of `removals` that an atomic migration has caused. It can only have removed keys that had expired. */
   readonly importCalls?: number;
 }
@@ -88,7 +84,6 @@ export function judgeLastingKeys(observed: Observations, mayHaveGotExpiry: boole
     // Ignore the deletions by clients, because the servers do not say whether those keys had an expiry.
     sinceAcknowledged: undefined,
     sinceArrival: undefined,
-    areClientsDeleting: false,
     removals: { ...removals, isBound: removals.isBound && !mayHaveGotExpiry },
   });
   if (verdict.is === 'complete') return verdict;
@@ -129,7 +124,6 @@ function judgeSamples(observed: Observations): MissingKeysVerdict {
   if (removals.isBound && missing > withoutImport) return lost(0, missing, withoutImport);
 
   for (const { name, arrivals, control, evicted } of samples) {
-    if (areFewAndDeleted(arrivals, observed)) continue;
     // A cache evicts in a burst while keys arrive, so the time afterwards is no fair comparison.
     if (arrivals.missing > evicted && !areArrivalsExplained(arrivals, control, removals))
       return doubtOnArrival(name, arrivals, control);
@@ -166,13 +160,6 @@ function judgeArrived(unexplained: number, observed: Observations): MissingKeysV
     : ', which is more than the deletions and expiries that the servers have counted';
   const why = `${later.missing} of ${later.asked} sampled keys have vanished from the target since their arrival${others}`;
   return { ...doubt(why), is: 'vanishing' };
-}
-
-/** True if clients delete keys, and those that the sample lacks stand for only a few keys of the plan. */
-function areFewAndDeleted({ missing }: Share, observed: Observations): boolean {
-  if (observed.areClientsDeleting !== true) return false;
-  const sampled = sumOf(observed.samples, ({ arrivals }) => arrivals.asked);
-  return missing * Math.max(1, observed.sent / sampled) <= fewKeys;
 }
 
 function areArrivalsExplained(arrivals: Share, control: Share, removals: Removals): boolean {

@@ -3,7 +3,7 @@
 import { ifFailed } from '../../client/command.ts';
 import type { ClientPool } from '../../client/pool.ts';
 import { nodeById, type Topology } from '../../cluster/model/topology.ts';
-import { restartNote, type TribEvent, warning } from '../../context/events.ts';
+import { doubtWarning, restartNote, type TribEvent, warning } from '../../context/events.ts';
 import { advice, say } from '../../core/advice.ts';
 import { filterAsync, sumOf } from '../../core/collections.ts';
 import { counted } from '../../core/counted.ts';
@@ -131,19 +131,20 @@ export async function rememberTargets(flows: readonly Flow[], recount: Recount):
 }
 
 /** Throws a TribError if a survey after the account shows that a target has restarted, and has fewer keys. */
-export function refuseEmptiedTargets(after: Topology, { directory }: ClientPool): void {
+export function* refuseEmptiedTargets(
+  after: Topology,
+  { directory }: ClientPool,
+): Generator<TribEvent, void> {
   for (const [id, before] of directory.countedTargets) {
     const node = nodeById(after, id);
     if (node?.role !== 'master' || node.view === undefined) continue;
     if (!hasRestarted(before, node.view) || node.view.keyCount >= before.keys) continue;
     const name = nameOfRef(refTo(node));
-    throw new TribError(
-      'failed',
-      `The steps are done, but ${name} has restarted since its keys were counted. It has ${counted(node.view.keyCount, 'key')}, and had ${before.keys}.`,
-      {
-        reason: 'keys-in-doubt',
-        hint: say`Its replicas or a backup may have the others. See ${advice`trib check ${name}`}.`,
-      },
-    );
+    const keys = `It has ${counted(node.view.keyCount, 'key')}, and had ${before.keys}.`;
+    yield doubtWarning('emptied-target', `${name} has restarted since its keys were counted. ${keys}`);
+    throw new TribError('failed', `The steps are done, but ${name} may have lost keys.`, {
+      reason: 'keys-in-doubt',
+      hint: say`Its replicas or a backup may have them. See ${advice`trib check ${name}`}.`,
+    });
   }
 }

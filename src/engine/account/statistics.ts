@@ -23,7 +23,6 @@ import {
   type Removals,
   unknownRemovals,
 } from '../../survey/removals.ts';
-import type { Observations } from './judge-missing-keys.ts';
 import type { Recount } from './recount.ts';
 
 /** Undefined if a server has restarted, has failed over, or has reset its statistics. */
@@ -45,7 +44,8 @@ interface Statistics extends Common {
   readonly onTargets: ClientRemovals;
   /** The removals on the targets, without the calls that an atomic migration may have made. */
   readonly besideImport: Removals | undefined;
-  readonly ifAtomic: Pick<Observations, 'areClientsDeleting' | 'importCalls'>;
+  /** The calls that an atomic migration has made for certain. */
+  readonly importCalls: number;
 }
 
 const ofUnknownServer: OfServer = {
@@ -85,23 +85,15 @@ export async function askStatistics(
             ...whole,
             counted: Math.max(0, whole.counted - sumOf(targets, ({ importCalls }) => importCalls)),
           },
-    ifAtomic: besideAtomicMigration(all, sources),
+    importCalls: callsOfImport(all, sources),
   };
 }
 
-/** Tells what clients do mostly by the sources, because a target also counts the commands of its import. */
-function besideAtomicMigration(
-  all: readonly OfServer[],
-  sources: readonly OfServer[],
-): Statistics['ifAtomic'] {
-  if (all.some(({ byClients }) => typeof byClients !== 'object')) return {};
-  const isDeleting = ({ byClients }: OfServer): boolean =>
-    typeof byClients === 'object' && byClients.counted > 0;
-  // An import sends DEL or UNLINK only for keys that its source has removed, so these count on any server.
-  if (sources.some(isDeleting) || all.some(({ removals }) => !removals.isBound))
-    return { areClientsDeleting: true };
-  const areSourcesIdle = sources.length > 0 && sources.every((source) => !source.mayHaveSetExpiry);
-  return areSourcesIdle ? { importCalls: sumOf(all, ({ importCalls }) => importCalls) } : {};
+/** A target counts the commands of its import like those of clients. Only idle sources show that they are the import's. */
+function callsOfImport(all: readonly OfServer[], sources: readonly OfServer[]): number {
+  const isIdle = ({ byClients, mayHaveSetExpiry }: OfServer): boolean =>
+    typeof byClients === 'object' && byClients.counted === 0 && !mayHaveSetExpiry;
+  return sources.length > 0 && sources.every(isIdle) ? sumOf(all, ({ importCalls }) => importCalls) : 0;
 }
 
 async function askServer(server: Server, isTarget: boolean, recount: Recount): Promise<OfServer> {

@@ -39,6 +39,7 @@ const checks: Record<FailureReport['checked'][number], string> = {
 const doubtTexts: Record<Doubt, string> = {
   'no-journal': 'A master may have failed during a move of which this machine has no journal.',
   'unchecked-target': 'A target may have restarted without the moved keys.',
+  'emptied-target': 'A target has restarted, and has fewer keys than trib had counted on it.',
   'shard-given-up': 'No node that answers has the keys of a failed master.',
   'hidden-keys': 'A master has keys that clients do not see.',
   'late-keys': 'A late MIGRATE can bring old values back.',
@@ -71,6 +72,8 @@ export function judgeData(facts: DataFacts): DataState {
   if (earlier !== undefined)
     return stated('unknown', 'Unknown.', earlier, 'It has found no new loss.', evictions);
   const [state, reason] = account === undefined ? ofSteps(facts) : ofAccount(account, facts);
+  // The count is from before that restart.
+  if (facts.doubts.includes('emptied-target')) return stated('unknown', 'Unknown.', evictions);
   if (state === 'unknown' || doubts.length > 0) return stated('unknown', 'Unknown.', reason, evictions);
   if (state === 'not-moved') return stated(state, reason, evictions);
   if (evictions !== undefined) return stated('lost', evictions, 'There is no sign of another loss.');

@@ -22,22 +22,22 @@ const maxKeysOfCall = 1000;
 export type Infos = Readonly<Record<'source' | 'target', InfoFields>>;
 
 /**
- * Counts the commands with which clients may have removed keys since the source last had the sample (`seen`).
- * `start` is from before the migration. If a master has restarted or does not tell, none count.
+ * Counts the commands that may have removed keys since the source last had the sample (`seen`). They include the DEL
+ * that the import brings for a key that has expired. If a master has restarted or does not tell, none count.
  */
 export async function askDeletions(
   { source, target }: Readonly<Record<keyof Infos, NodeClient>>,
-  { start, seen, now }: Readonly<Record<'start' | 'seen' | 'now', Infos>>,
+  seen: Infos,
+  now: Infos,
 ): Promise<Removals> {
-  if (!areContinuous(start.source, now.source) || !areContinuous(seen.target, now.target))
+  if (!areContinuous(seen.source, now.source) || !areContinuous(seen.target, now.target))
     return { counted: 0, isBound: true };
   const [ofSource, ofTarget] = await Promise.all([
     askRemovals(source, seen.source, now.source),
     askRemovals(target, seen.target, now.target),
   ]);
   const onSource = ofSource.counted - expiriesBetween(seen.source, now.source);
-  // The import sets expiries, and brings a DEL for each key that has expired on the source.
-  const ofImport = importCallsBetween(seen.target, now.target) + expiriesBetween(start.source, now.source);
+  const ofImport = importCallsBetween(seen.target, now.target);
   const onTarget = ofTarget.counted - expiriesBetween(seen.target, now.target) - ofImport;
   return {
     counted: Math.max(0, onSource) + Math.max(0, onTarget),
