@@ -1,5 +1,6 @@
 /** The sample of an atomic migration whose source is a full cache. */
 import { expect, it } from 'vitest';
+import { delay, systemClock } from '../../src/core/clock.ts';
 import { withSpotCheck } from '../../src/move/atomic/sample.ts';
 import type { Ends } from '../../src/move/ends.ts';
 import { keySlot } from '../../src/protocol/slots/key-slot.ts';
@@ -75,4 +76,23 @@ it('Evictions under a volatile policy do not excuse keys without an expiry', asy
     evictedOnSource: 100,
     hasFoundLoss: true,
   });
+});
+
+it('The checks end with the migration, even if the sample is empty and the target answers late', async () => {
+  await using cluster = await startCluster({ masters: 2 });
+  const [source, target] = cluster.nodes as [TestNode, TestNode];
+  await source.call('SET', '{b}job', 'x');
+  const pool = testPool();
+  const [from, to] = [source, target].map(({ id, host, port }) => pool.at({ id, address: { host, port } }));
+  const ends = { source: from, target: to } as Ends;
+  await withSpotCheck(ends, new Map([[keySlot('b'), 1]]), stepContext(pool), async () => {
+    await source.call('DEL', '{b}job');
+    await delay(systemClock, 200);
+    await target.call('CLIENT', 'PAUSE', 300, 'ALL');
+    await delay(systemClock, 200);
+  });
+  await delay(systemClock, 1000);
+  await source.call('CONFIG', 'RESETSTAT');
+  await delay(systemClock, 2000);
+  expect(await source.call('INFO', 'commandstats')).not.toContain('cmdstat_info');
 });

@@ -72,7 +72,7 @@ export function judgeData(facts: DataFacts): DataState {
   if (earlier !== undefined)
     return stated('unknown', 'Unknown.', earlier, 'It has found no new loss.', evictions);
   const [state, reason] = account === undefined ? ofSteps(facts) : ofAccount(account, facts);
-  // The count is from before that restart.
+  // The reason is left out, because it names a count from before that restart.
   if (facts.doubts.includes('emptied-target')) return stated('unknown', 'Unknown.', evictions);
   if (state === 'unknown' || doubts.length > 0) return stated('unknown', 'Unknown.', reason, evictions);
   if (state === 'not-moved') return stated(state, reason, evictions);
