@@ -158,23 +158,36 @@ describe('The copies of a full source', needs('redis-7.4'), () => {
         3600,
       ]),
     );
+    // The limit is set once the server has freed the buffer of the last large value, which would count as room later.
+    await expect
+      .poll(async () => String(await scene.source.call('CLIENT', 'LIST')))
+      .not.toMatch(/tot-mem=\d{6}/);
     await limit(scene.source, 300_000, 'volatile-lru');
     return scene;
   }
 
+  // Without an application, the batches are largest. Beside one, trib reads each copy again in the request of its
+  // MIGRATE, so that even the reply for a single key takes memory while the next command runs.
   it.each([
-    [2000, 5000],
-    [8, 2_000_000],
-  ])('with %i values of %i bytes make it evict no more than MIGRATE alone does', async (count, bytes) => {
-    const evictedWith = async (durable: false | undefined): Promise<number> => {
-      const scene = await startFull(count, bytes);
-      const { code, text } = await runToEnd(scene.begin({ durable, journalDir: tempDir() }));
-      expect([code, await scene.lostKeys()], text).toEqual([0, []]);
-      return infoOf(scene.source, 'evicted_keys');
-    };
-    // The buffers of the connections differ by some kilobytes from run to run.
-    expect(await evictedWith(undefined)).toBeLessThanOrEqual((await evictedWith(false)) + 100);
-  });
+    [1000, 50_000, 'no'],
+    [8, 2_000_000, 'an'],
+  ])(
+    'with %i values of %i bytes and %s application make it evict no more than MIGRATE alone does',
+    async (count, bytes, application) => {
+      const evictedWith = async (durable: false | undefined): Promise<number> => {
+        const scene = await startFull(count, bytes);
+        const read = () => void scene.source.send([['GET', scene.keyOf(0, 'absent')]]).catch(() => {});
+        const reads = application === 'an' ? setInterval(read, 20) : undefined;
+        const { code, text } = await runToEnd(scene.begin({ durable, journalDir: tempDir() })).finally(() =>
+          clearInterval(reads),
+        );
+        expect([code, await scene.lostKeys()], text).toEqual([0, []]);
+        return infoOf(scene.source, 'evicted_keys');
+      };
+      // The buffers of the connections differ by up to 80 pages from run to run. Unlimited replies evict 400 more.
+      expect(await evictedWith(undefined)).toBeLessThanOrEqual((await evictedWith(false)) + 200);
+    },
+  );
 
   it('bring back a key that was too large to read there', async () => {
     const scene = await startFull(8, 2_000_000);
