@@ -184,7 +184,7 @@ describe('The copies of a full source', needs('redis-7.4'), () => {
         expect([code, await scene.lostKeys()], text).toEqual([0, []]);
         return infoOf(scene.source, 'evicted_keys');
       };
-      // The buffers of the connections differ by up to 80 pages from run to run. Unlimited replies evict 400 more.
+      // Connection buffers cost up to 80 evictions more in some runs. Copies that ignore the limit cost 400.
       expect(await evictedWith(undefined)).toBeLessThanOrEqual((await evictedWith(false)) + 200);
     },
   );
