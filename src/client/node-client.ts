@@ -18,7 +18,9 @@ import {
   type Commands,
   ConnectionBroke,
   ConnectionLost,
+  ifFailed,
   NotNow,
+  nameOf,
   type Reply,
   ReplyError,
   refusal,
@@ -49,6 +51,9 @@ export interface RequestOptions {
 }
 
 const loadingReplyMs = 5000;
+const pingWithinMs = 1000;
+/** A request is given up if its connection breaks this often in a row, although the node answers others. */
+const maxBreaks = 3;
 const retryPauseMs = growing(20, 500);
 /** The longest retry timeout for a node that has never replied. */
 const unprovenRetryMs = 1000;
@@ -230,7 +235,17 @@ export class NodeClient {
     // One reset says nothing about the node, so even a client without retries connects once more.
     const ifReset = (error: unknown) => (error instanceof ConnectionBroke ? send() : Promise.reject(error));
     if (!repeatable) return options.survivesReset === true ? send().catch(ifReset) : send();
-    return retry(({ count }) => (count === 1 ? send().catch(ifReset) : send()), {
+    let breaks = 0;
+    const sendCounted = (): Promise<Reply[]> =>
+      send().catch(async (error: unknown) => {
+        breaks = error instanceof ConnectionBroke ? breaks + 1 : 0;
+        // One break is an old connection. A proxy also accepts and closes connections while its server is down.
+        if (breaks > 1 && !(await this.#answersPing())) breaks = 0;
+        throw breaks < maxBreaks ? error : this.#closedAt(commands, error);
+      });
+    const ifFirstReset = (error: unknown) =>
+      error instanceof ConnectionBroke ? sendCounted() : Promise.reject(error);
+    return retry(({ count }) => (count === 1 ? sendCounted().catch(ifFirstReset) : sendCounted()), {
       clock: this.#clock,
       timeoutMs: () => this.#retryTimeoutMs,
       pauseMs: retryPauseMs,
@@ -242,6 +257,23 @@ export class NodeClient {
         !this.#connector.isClosed &&
         !this.#liveness.isDown,
     });
+  }
+
+  #answersPing(): Promise<boolean> {
+    return this.#pipeline([['PING']], pingWithinMs, {}).then(() => true, ifFailed(false));
+  }
+
+  #closedAt(commands: Commands, cause: unknown): TribError {
+    const node = formatAddress(this.address);
+    const name = 'bytes' in commands ? commands.name : nameOf(commands.at(-1) ?? []);
+    return new TribError(
+      'failed',
+      `${node} answers PING, but has closed the connection at ${name} ${maxBreaks} times in a row.`,
+      {
+        ...{ node, cause },
+        hint: 'A server does that if a reply exceeds its client-output-buffer-limit for normal clients, or a request its client-query-buffer-limit. Its log says which one to raise.',
+      },
+    );
   }
 
   async #pipeline(commands: Commands, timeoutMs: number, options: RequestOptions): Promise<Reply[]> {

@@ -171,6 +171,8 @@ export type TribEvent =
       readonly doubt?: Doubt;
       /** Set if keys that clients have deleted can be back in these slots. */
       readonly revivedSlots?: readonly SlotRange[];
+      /** Set if this many keys were put back from their copies, which lack later writes. */
+      readonly putBack?: number;
       /** Set if a master of the plan has restarted without a loss that trib could find. */
       readonly restarted?: Address;
       /** Set if a master of the plan has been replaced. */

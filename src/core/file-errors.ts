@@ -3,7 +3,11 @@ import { messageOf } from './errors.ts';
 
 /** "ENOENT"; "" for an error that is not from the system. */
 export function codeOf(error: unknown): string {
-  return error instanceof Error && 'code' in error ? String(error.code) : '';
+  if (!(error instanceof Error && 'code' in error)) return '';
+  // `rmSync` gives a code to only a few of the system's errors.
+  if (error.code === '' && 'syscall' in error)
+    return error.message.includes('Read-only') ? 'EROFS' : 'UNKNOWN';
+  return String(error.code);
 }
 
 const reasons: Readonly<Record<string, string>> = {

@@ -18,6 +18,7 @@ import {
   reviewOwners,
   reviewTargets,
   warnOfUnjudged,
+  watchTargets,
 } from '../move/recovery/review.ts';
 import { secureMoves } from '../move/recovery/secure.ts';
 import type { Plan, Step } from '../plan/plan.ts';
@@ -38,6 +39,7 @@ const afterMoves: readonly Step['kind'][] = ['replicate', 'release', 'forget', '
 
 /** Records the state of the cluster that the steps would overwrite. Throws a TribError. */
 export async function beforeFirstStep(context: Running): Promise<void> {
+  await watchTargets(context);
   await markLeftAlone(context);
   // A step can make a source forget its migrations.
   await reviewMigrations(context);

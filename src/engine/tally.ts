@@ -14,6 +14,8 @@ export class Tally {
   /** Includes the keys of slots that are still open. */
   readonly sentBySlot = new Map<number, number>();
   readonly movedSlots = new SlotSet();
+  /** The keys that were put back from their copies. */
+  putBack = 0;
   #movedKeys = 0;
   #writtenKeys = 0;
   #hasRefusal = false;
@@ -62,6 +64,9 @@ export class Tally {
       case 'keys-written':
       case 'keys-deleted':
         this.#writtenKeys += event.keys;
+        break;
+      case 'note':
+        this.putBack += event.putBack ?? 0;
         break;
       case 'sync-progress':
         this.onSource = event.onSource;

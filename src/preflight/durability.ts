@@ -88,7 +88,7 @@ export function needsRewrite({ info, settings }: Server): boolean {
 }
 
 /** When the slots move. */
-export function hasReplica(master: Server, facts: Facts): boolean {
+export function hasReplica(master: Server, facts: Pick<Facts, 'plan' | 'topology' | 'flows'>): boolean {
   return (
     replicasOf(facts.topology, master.id).some(({ view }) => view !== undefined) || getsReplica(master, facts)
   );

@@ -256,7 +256,7 @@ export interface Denial extends DeniedCommand {
 }
 
 /** "fallback": MIGRATE, after the servers have refused an atomic migration. */
-export type Purpose = 'atomic migration' | 'copies' | 'fallback' | 'transactions';
+export type Purpose = 'atomic migration' | 'copies' | 'fallback' | 'saving' | 'transactions';
 
 /** `purpose` names a connection of its own. */
 export type Connect = (end: End, purpose?: string) => NodeClient;

@@ -1,9 +1,13 @@
 /** Decides which moves of a plan keep copies of their keys on this machine. Pure. */
 
-import { replicasOf } from '../cluster/model/topology.ts';
+import { mastersOf, replicasOf, type Topology } from '../cluster/model/topology.ts';
 import { memoryOf } from '../cluster/settings/memory.ts';
+import { openSlotsOf } from '../cluster/slots/replica-slots.ts';
+import { operationTraits } from '../plan/operation-traits.ts';
 import { needsMigrate } from '../plan/plan.ts';
-import { hasAppendOnlyFile } from '../protocol/text/info.ts';
+import { isRecoveryStep } from '../plan/steps/recovery.ts';
+import { SlotSet } from '../protocol/slots/slot-set.ts';
+import { hasAppendOnlyFile, infoNumber } from '../protocol/text/info.ts';
 import { hasTrait } from '../protocol/text/releases.ts';
 import { versionOf } from '../protocol/text/server-replies.ts';
 import type { Denial, Facts, Flow, Server } from './facts.ts';
@@ -17,7 +21,7 @@ export function movesToCopy(scope: Scope): Flow[] {
   return durable === false || engine === 'atomic' ? [] : protectedMoves(scope);
 }
 
-/** The moves between masters that are set up to keep their keys. Empty if none of them has a key to move. */
+/** The moves whose sources are set up to keep their keys. Empty if none of them has a key to move. */
 export function protectedMoves(scope: Scope): Flow[] {
   const moves = movesOf(scope).filter((move) => isProtected(move, scope));
   return moves.some(({ keys }) => keys > 0) ? moves : [];
@@ -42,11 +46,28 @@ function movesOf({ flows }: Scope): Flow[] {
   return flows.filter(({ step }) => step.kind === 'move-slots');
 }
 
-function isProtected({ source, target }: Flow, scope: Scope): boolean {
-  const survives = (master: Server): boolean =>
-    mayPersist(master) || replicasOf(scope.topology, master.id).length > 0 || getsReplica(master, scope);
-  if (source === undefined) return survives(target);
-  return survives(source) && survives(target) && !(isCache(source) && isCache(target));
+function isProtected({ source, target }: Flow, { topology }: Scope): boolean {
+  if (source === undefined || (isCache(source) && isCache(target))) return false;
+  return mayPersist(source) || replicasOf(topology, source.id).length > 0;
+}
+
+/** True if the master shows that it keeps its keys on a replica or a disk. */
+export function showsProtection({ id, info, settings }: Server, topology: Topology): boolean {
+  if (replicasOf(topology, id).length > 0 || hasAppendOnlyFile(info)) return true;
+  if (settings !== undefined) return Boolean(settings.get('save'));
+  // Redis 6 counts no saves, but shows how long the last one took.
+  const saves = ['rdb_saves', 'rdb_last_load_keys_loaded'].map((field) => infoNumber(info, field) ?? 0);
+  return Math.max(...saves) > 0 || (infoNumber(info, 'rdb_last_bgsave_time_sec') ?? -1) >= 0;
+}
+
+/** True if the plan finishes moves that have begun. A refusal would leave their slots open. */
+export function isRepair({ plan, topology, flows }: Scope): boolean {
+  const open = new SlotSet(mastersOf(topology).flatMap(openSlotsOf));
+  return (
+    operationTraits[plan.operation].isUrgent ||
+    plan.steps.some(isRecoveryStep) ||
+    flows.some(({ step }) => step.kind === 'move-slots' && open.within(step.slots).size > 0)
+  );
 }
 
 /** A master that denies CONFIG GET may have save points. */

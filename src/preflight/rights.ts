@@ -4,7 +4,7 @@ import { replicasOf, type Topology } from '../cluster/model/topology.ts';
 import { asAlternative, withFlag } from '../core/advice.ts';
 import { groupBy } from '../core/collections.ts';
 import { traitsOf } from '../move/protocol.ts';
-import type { Plan } from '../plan/plan.ts';
+import { type Plan, skipsSave } from '../plan/plan.ts';
 import type { PreflightResult } from '../plan/reports.ts';
 import { kindOf } from '../plan/steps/kinds.ts';
 import type { Right } from '../plan/steps/step-kind.ts';
@@ -12,9 +12,9 @@ import { crashesAtExpiry } from '../protocol/text/server-bugs.ts';
 import { replicatesSetSlot, versionOf } from '../protocol/text/server-replies.ts';
 import { needsOfRules } from './compactions.ts';
 import { propagatedDeletions } from './deletions.ts';
-import { needsRewrite, savesSnapshots } from './durability.ts';
-import type { Denial, Flow, Purpose } from './facts.ts';
-import { couldBeAtomic, movesToCopy } from './protection.ts';
+import { hasReplica, needsRewrite, savesSnapshots } from './durability.ts';
+import type { Denial, Facts, Flow, Purpose } from './facts.ts';
+import { couldBeAtomic, isRepair, movesToCopy, showsProtection } from './protection.ts';
 import { note, noteAbout, type Rule, refused, unknown, warning } from './rule.ts';
 
 export interface Need extends Right {
@@ -55,7 +55,10 @@ export function needsOf(plan: Plan, flows: readonly Flow[], topology: Topology):
     ...flows.flatMap(needsOfRules),
     ...(options.durable === true
       ? [...copied.flatMap(needsOfCopies), ...copied.flatMap(needsOfSaving)]
-      : optional(copied.flatMap(needsOfCopies), 'copies')),
+      : [
+          ...optional(copied.flatMap(needsOfCopies), 'copies'),
+          ...optional(needsOfSnapshots({ plan, topology, flows }), 'saving'),
+        ]),
   ];
 }
 
@@ -85,6 +88,16 @@ function needsOfSaving({ target }: Flow): Need[] {
     ...(needsRewrite(target) ? ['bgrewriteaof'] : []),
   ];
   return [{ node: target, commands: ['config|get', ...saving] }];
+}
+
+/** Only a snapshot keeps the keys of a target that has neither a replica nor an append only file. */
+function needsOfSnapshots(scope: Pick<Facts, 'plan' | 'topology' | 'flows'>): Need[] {
+  if (skipsSave(scope.plan.options)) return [];
+  return scope.flows.flatMap(({ step, target, keys }) =>
+    step.kind === 'move-slots' && keys > 0 && savesSnapshots(target) && !hasReplica(target, scope)
+      ? { node: target, commands: ['bgsave'] }
+      : [],
+  );
 }
 
 function optional(needs: readonly Need[], onlyFor: Purpose): Need[] {
@@ -148,7 +161,7 @@ export const rightsRule: Rule = {
     // The alternative comes last, because it replaces all of the other remedies.
     const last = objections.findLast(({ outcome }) => outcome === 'refused');
     if (atomicHelps && last !== undefined) objections[objections.indexOf(last)] = orWithoutCopies(last);
-    return [...objections, ...denials.flatMap(({ onlyFor }) => (onlyFor ? without(onlyFor, denials) : []))];
+    return [...objections, ...denials.flatMap(({ onlyFor }) => (onlyFor ? without(onlyFor, facts) : []))];
   },
 };
 
@@ -165,12 +178,13 @@ const effects: Readonly<Record<Purpose, string>> = {
   'atomic migration': 'the slots move with MIGRATE',
   copies: 'it keeps no copies of the moved keys, and a failure of their target can lose them',
   fallback: 'the move stops if the servers refuse the atomic migration',
+  saving: 'a crash there would lose the moved keys until the next snapshot',
   transactions: 'slots change their owner one by one, which is slower',
 };
 
-/** One note for all nodes. */
-function without(purpose: Purpose, denials: readonly Denial[]): PreflightResult[] {
-  const own = denials.filter(
+/** Returns one result for all nodes. It is a refusal if the keys would be less safe than before. */
+function without(purpose: Purpose, facts: Facts): PreflightResult[] {
+  const own = facts.denials.filter(
     ({ onlyFor, why }) => onlyFor === purpose && why !== 'no reply' && why !== 'pattern',
   );
   if (own.length === 0) return [];
@@ -180,11 +194,19 @@ function without(purpose: Purpose, denials: readonly Denial[]): PreflightResult[
     ? `rename-command has removed ${names}`
     : `trib may not run ${names}`;
   const text = (list: string): string => `${cause} on ${list}, so ${effects[purpose]}.`;
-  const rules = new Set(own.flatMap(missingRule));
-  if (purpose !== 'copies' || rules.size === 0) return [noteAbout(nodes, text)];
-  return [
-    note(text(nodes.join(', ')), `For copies, add to the ACL rules of its user: ${[...rules].join(' ')}`),
-  ];
+  if (purpose !== 'copies' && purpose !== 'saving') return [noteAbout(nodes, text)];
+  const rules = [...new Set(own.flatMap(missingRule))].join(' ');
+  const [aim, flag] = purpose === 'copies' ? ['copies', '--no-durable'] : ['a snapshot', '--no-save'];
+  const remedies = rules === '' ? [] : [`For ${aim}, add to the ACL rules of its user: ${rules}`];
+  const isAtRisk =
+    purpose === 'saving' ||
+    movesToCopy(facts).some(
+      ({ source, keys }) => source && keys > 0 && showsProtection(source, facts.topology),
+    );
+  if (!isAtRisk || isRepair(facts))
+    return [rules === '' ? noteAbout(nodes, text) : note(text(nodes.join(', ')), remedies)];
+  const accept = withFlag(`To move the slots without ${aim}, add ${flag}.`, flag);
+  return [refused(text(nodes.join(', ')), [...remedies, rules === '' ? accept : asAlternative(accept)])];
 }
 
 function missingRule({ command, why }: Denial): string[] {

@@ -4,6 +4,7 @@ import type { NodeClient } from '../client/node-client.ts';
 import { type ReplicaQuota, replicaQuota } from '../cluster/checks/refused-writes.ts';
 import { defaultNodeTimeoutMs } from '../cluster/outages/election.ts';
 import { fieldsOf } from '../protocol/text/fields.ts';
+import { maxReplyBytes, replyLimitSetting } from '../protocol/text/request-limit.ts';
 
 /** One command per setting: servers before 7.0 accept only one name at a time. */
 export function configGets(names: readonly string[]): Command[] {
@@ -31,6 +32,11 @@ export async function askSettings(
 export async function askNodeTimeoutMs(client: NodeClient): Promise<number> {
   const name = 'cluster-node-timeout';
   return Number((await askSettings(client, [name]))?.get(name) ?? defaultNodeTimeoutMs);
+}
+
+/** See `maxReplyBytes`. Throws a TribError. */
+export async function askMaxReplyBytes(client: NodeClient): Promise<number> {
+  return maxReplyBytes(await askSettings(client, [replyLimitSetting]));
 }
 
 /** How many replicas a master requires for a write, and how many it has. Throws a TribError. */

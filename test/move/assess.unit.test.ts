@@ -89,6 +89,13 @@ it.each<[string, ShardChange['is'], Partial<KeyFates>, string]>([
   const fates = Object.assign(new KeyFates(), { examined: 100 }, given);
   fates.add('unknown', 7, 0);
   const attempt = { engine: 'migrate', target: { ...target, ...reading } } as MoveAttempt;
-  const usual = { attempt, master: target, oldCopies: 0, mayReturnWithKeys: false, holder: undefined };
+  const usual = {
+    attempt,
+    master: target,
+    oldCopies: 0,
+    files: [],
+    mayReturnWithKeys: false,
+    holder: undefined,
+  };
   expect(rulingOn({ of: 'target', change: { is }, fates, ...usual })).toBe(ruling);
 });

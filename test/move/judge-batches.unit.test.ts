@@ -2,12 +2,14 @@ import { describe, expect, it } from 'vitest';
 import type { Batch, Found } from '../../src/move/journal/records.ts';
 import {
   type Activity,
+  type CopyUse,
   judgeCount,
   judgeKeys,
   type Sighting,
   Survivors,
+  useOfCopy,
 } from '../../src/move/verdict/judge-batches.ts';
-import type { ShardChange } from '../../src/protocol/text/history.ts';
+import type { Fate, ShardChange } from '../../src/protocol/text/history.ts';
 import { changeOf, fateOfWrites } from '../../src/protocol/text/history.ts';
 
 const at = (offset: number, replicationId = 'old') => ({ runId: 'run', replicationId, offset });
@@ -86,8 +88,13 @@ it.each([
   expect(fateOfWrites({ from, to }, cut)).toBe(fate);
 });
 
-const idle: Activity = { mayHaveRemoved: false, hasWrites: false, sinceFailure: 'nothing' };
-const deleting: Activity = { mayHaveRemoved: true, hasWrites: true, sinceFailure: 'deletions' };
+const removals = (may: boolean) => ({
+  mayHaveRemoved: may,
+  mayHaveRemovedOnSource: may,
+  mayHaveRemovedSince: may,
+});
+const idle: Activity = { ...removals(false), hasWrites: false, sinceFailure: 'nothing' };
+const deleting: Activity = { ...removals(true), hasWrites: true, sinceFailure: 'deletions' };
 const writing: Activity = { ...deleting, sinceFailure: 'writes' };
 
 it('takes no key for a survivor that may be an old copy', () => {
@@ -110,6 +117,14 @@ it.each<[string, Found, Partial<Sighting>, Partial<Batch>, string]>([
   ['may have been deleted', 'absent', {}, {}, 'unknown'],
   ['is absent beyond the cut', 'absent', { fate: 'lost' }, {}, 'lost'],
   ['may have been deleted on its source', 'absent', { fate: 'lost' }, { isSent: false }, 'unknown'],
+  [
+    'is absent from a target that may have saved no key',
+    'absent',
+    { fate: 'lost', mayHaveSavedEmpty: true },
+    {},
+    'unknown',
+  ],
+  ['is absent from a slot that its target has dropped', 'absent', { isDropped: true }, {}, 'lost'],
   ['has stayed on its source', 'on the source', { fate: 'lost' }, {}, 'kept'],
   ['is there', 'present', {}, {}, 'kept'],
   ['may have been created anew', 'present', { activity: writing }, {}, 'unknown'],
@@ -118,6 +133,18 @@ it.each<[string, Found, Partial<Sighting>, Partial<Batch>, string]>([
   ['cannot be looked up', 'unseen', { activity: idle }, {}, 'unknown'],
 ])('judges a key that %s', (_, found, given, batch, fate) => {
   expect(judgeKeys(sighting([found], given, batch), new Survivors())).toEqual([fate]);
+});
+
+it.each<[string, Found, Fate, Partial<Sighting>, CopyUse]>([
+  ['this run has seen being lost', 'absent', 'lost', { isWatched: true }, 'put back'],
+  ['may have been deleted', 'absent', 'unknown', { isWatched: true }, 'set aside'],
+  ['was lost earlier, and may have been deleted since', 'absent', 'lost', {}, 'set aside'],
+  ['was lost earlier, beside clients that delete nothing', 'absent', 'lost', { activity: idle }, 'put back'],
+  ['was lost earlier, out of the reach of clients', 'absent', 'lost', { isServed: false }, 'put back'],
+  ['others have moved since', 'absent', 'lost', { isWatched: true, isOutOfHand: true }, 'withhold'],
+  ['a client may have created anew', 'present', 'unknown', {}, 'compare'],
+])('decides on the copy of a key that %s', (_, found, fate, given, use) => {
+  expect(useOfCopy(found, fate, sighting([found], given))).toBe(use);
 });
 
 describe('a surviving key', () => {

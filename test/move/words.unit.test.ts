@@ -22,6 +22,7 @@ const messagesOf = (verdict: KeyFates): string[] =>
     master: attempt.target,
     fates: verdict,
     oldCopies: 0,
+    files: [],
     mayReturnWithKeys: false,
     holder: undefined,
   }).verdicts.map((one) => rendered(inWords(one).message));

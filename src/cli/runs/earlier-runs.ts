@@ -93,7 +93,10 @@ export class EarlierRuns {
   #ofPlans(): TribEvent[] {
     const topology = this.#seen.checked;
     if (topology === undefined) return [];
-    const [latest, ...older] = unfinishedIn(topology, this.#savedPlans);
+    const isOver = this.#savedPlans.areFinishedElsewhere(topology);
+    const [latest, ...older] = unfinishedIn(topology, this.#savedPlans).filter(
+      ({ left }) => !isOver || left?.steps !== 0,
+    );
     if (latest === undefined) return [];
     const what =
       older.length === 0 ? `an unfinished ${describeRun(latest)}` : `${older.length + 1} unfinished plans`;
@@ -108,7 +111,9 @@ export class EarlierRuns {
     const splits = plans.flatMap((plan) => splitShardsOf(plan, topology));
     return [
       ...splits.map(describeSplit).map(warning),
-      ...(this.#hasAdvisedResume ? [] : [unfinishedMove(topology)]),
+      ...(this.#hasAdvisedResume || this.#savedPlans.areFinishedElsewhere(topology)
+        ? []
+        : [unfinishedMove(topology)]),
     ];
   }
 

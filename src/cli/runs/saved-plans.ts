@@ -4,7 +4,7 @@
  * replaces an older one.
  */
 
-import { mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { accessSync, constants, mkdirSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import * as v from 'valibot';
@@ -17,7 +17,7 @@ import { folderOfTrib } from '../../core/home-folders.ts';
 import { startIdOf, stillRuns } from '../../core/platform/processes.ts';
 import { tryParseJson } from '../../core/schema.ts';
 import { JournalFolder, type LeftJournal } from '../../move/journal/folder.ts';
-import { isOfPlan } from '../../move/journal/left.ts';
+import { isFinishedElsewhere, isOfPlan } from '../../move/journal/left.ts';
 import { lossOfDamage, lossSchema, type ReportedLoss } from '../../move/journal/losses.ts';
 import { leavesJournal } from '../../move/journal/open.ts';
 import { attemptsIn, damageIn, membersOf } from '../../move/journal/records.ts';
@@ -149,6 +149,35 @@ export class SavedPlans {
   /** True if a move among these nodes has ended before its keys were accounted for. */
   hasJournalOf(nodes: readonly { readonly id: string }[]): boolean {
     return this.#journalsOf(nodes).length > 0;
+  }
+
+  /** True if the cluster has journals, and other tools or machines have finished the moves of them all. */
+  areFinishedElsewhere(topology: Topology): boolean {
+    const journals = this.#journalsOf(topology.nodes);
+    return journals.length > 0 && journals.every((left) => isFinishedElsewhere(left, topology));
+  }
+
+  /** Throws a TribError ("failed") if the folder cannot be read, because it would pass for an empty one. */
+  requireReadable(): void {
+    const { dir } = this;
+    if (dir === undefined) return;
+    try {
+      for (const folder of [dir, join(dir, 'unsaved')]) if (isFolder(folder)) readdirSync(folder);
+      for (const file of this.#files()) accessSync(file, constants.R_OK);
+      if (isFolder(dir)) new JournalFolder(dir).requireReadable();
+    } catch (error) {
+      expectSystemError(error);
+      throw new TribError('failed', `Cannot read the state folder ${dir}: ${reasonOf(error)}.`, {
+        unchanged: true,
+        hint: 'It may have an unfinished move, with copies of its keys. Resume as the user who began that move, or make the folder yours.',
+        cause: error,
+      });
+    }
+  }
+
+  /** The files with copies of keys that belong to no journal. They may be the only ones, so trib never deletes them. */
+  keptFiles(): string[] {
+    return this.dir === undefined ? [] : new JournalFolder(this.dir).keptFiles();
   }
 
   /** True if a master of the plan had not saved when its run stopped, and has restarted since. */
@@ -344,6 +373,11 @@ function copyAlike(...plans: readonly [Plan, Plan]): boolean {
 function importAlike(...plans: readonly [Plan, Plan]): boolean {
   const [first, second] = plans.map(({ steps }) => stepsOf(steps, 'import-keys')[0]);
   return first !== undefined && second !== undefined && sameAddress(first.source, second.source);
+}
+
+/** Throws the errors of the system, such as for a parent that may not be entered. */
+function isFolder(path: string): boolean {
+  return statSync(path, { throwIfNoEntry: false })?.isDirectory() === true;
 }
 
 /** True while the process that wrote the plan runs. */

@@ -29,7 +29,7 @@ import {
 } from './late-restarts.ts';
 import { Recount } from './recount.ts';
 import { findUnjournaled } from './unjournaled.ts';
-import { verdictOn } from './verdict.ts';
+import { laterWritesLost, verdictOn } from './verdict.ts';
 import type { Harm } from './with-losses.ts';
 
 /** Yields the account if the plan carries keys. Returns the losses that the operator has not accepted. */
@@ -122,7 +122,10 @@ async function takeAccount(
     ...(unjournaledSlots.length > 0 && { unjournaledSlots }),
     ...(onSource.any > 0 && { evictedOnSource: onSource.any }),
     ...(unchecked.length > 0 && { unchecked }),
-    ...(isSound && { verdict: verdictOn(counts, onSource, facts, prevented) }),
+    ...(isSound && {
+      verdict:
+        tally.putBack > 0 ? laterWritesLost(tally.putBack) : verdictOn(counts, onSource, facts, prevented),
+    }),
   };
   const unaccepted = evictions.flatMap(({ loss }) => loss ?? []);
   const errors = [...unaccepted, ...losses, ...unacceptedDoubts({ ...found, losses }, facts, tally)];

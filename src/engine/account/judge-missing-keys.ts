@@ -81,9 +81,6 @@ export function judgeLastingKeys(observed: Observations, mayHaveGotExpiry: boole
   if (lacking <= (mayHaveGotExpiry ? maxGivenExpiry : 0)) return { is: 'complete' };
   const verdict = judgeKeys({
     ...observed,
-    // Ignore the deletions by clients, because the servers do not say whether those keys had an expiry.
-    sinceAcknowledged: undefined,
-    sinceArrival: undefined,
     removals: { ...removals, isBound: removals.isBound && !mayHaveGotExpiry },
   });
   if (verdict.is === 'complete') return verdict;

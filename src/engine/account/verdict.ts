@@ -1,12 +1,17 @@
 /** Words the verdict of an account that has found no loss. Pure. */
 
 import type { Evictions } from '../../cluster/settings/eviction.ts';
+import { counted } from '../../core/counted.ts';
 import { stepsOf } from '../../plan/steps/kinds.ts';
 import type { Facts } from '../../preflight/facts.ts';
 import { targetDbOf } from '../../sync/databases.ts';
 import type { Counts } from './recount.ts';
 
 const otherCauses = 'have expired, were deleted by clients, or were sent twice';
+
+export function laterWritesLost(putBack: number): string {
+  return `Later writes to the ${counted(putBack, 'key')} that trib has put back are lost.`;
+}
 
 /**
  * Returns the sentence that explains the key counts. `onSource` is what the sources have evicted meanwhile, in any

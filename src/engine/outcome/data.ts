@@ -10,6 +10,7 @@ import type { Step } from '../../plan/steps/kinds.ts';
 import { kindOf } from '../../plan/steps/kinds.ts';
 import { wipesKeys } from '../../plan/steps/wipe.ts';
 import { nameSlots, SlotSet } from '../../protocol/slots/slot-set.ts';
+import { laterWritesLost } from '../account/verdict.ts';
 
 export interface DataFacts {
   readonly plan: Plan | undefined;
@@ -26,6 +27,8 @@ export interface DataFacts {
   readonly hasOutage: boolean;
   readonly revivedSlots: SlotSet;
   readonly deletedKeys: number;
+  /** The keys that were put back from their copies. */
+  readonly putBack: number;
 }
 
 const checks: Record<FailureReport['checked'][number], string> = {
@@ -50,12 +53,13 @@ const outage = 'The cluster has a problem that can cost keys.';
 const uncounted = 'trib has not counted the keys since its last change.';
 
 export function judgeData(facts: DataFacts): DataState {
-  const { account, revivedSlots, restarted } = facts;
+  const { account, revivedSlots, restarted, putBack } = facts;
   const { failures = [], earlierFailures, evicted = 0, evictedOnSource = 0 } = account ?? {};
   const earlier = earlierFailures && ofEarlierRuns(earlierFailures);
   const evictions = account && describeEvictions(account);
   const doubts = facts.doubts.map((doubt) => doubtTexts[doubt]);
   const caveats = [
+    ...(putBack > 0 ? [laterWritesLost(putBack)] : []),
     ...(revivedSlots.size === 0 ? [] : [`Deleted keys can be back in ${nameSlots(revivedSlots)}.`]),
     ...(restarted.length === 0
       ? []

@@ -31,6 +31,7 @@ export class Observed {
   readonly #restarted = new Set<string>();
   #accountedSteps = 0;
   #deletedKeys = 0;
+  #putBack = 0;
   #hasWaited = false;
 
   saw(event: TribEvent): void {
@@ -94,6 +95,7 @@ export class Observed {
       restarted: [...this.#restarted],
       revivedSlots: this.#revivedSlots,
       deletedKeys: this.#deletedKeys,
+      putBack: this.#putBack,
     });
   }
 
@@ -102,11 +104,13 @@ export class Observed {
     message,
     doubt,
     revivedSlots = [],
+    putBack = 0,
     failover,
     restarted,
   }: Extract<TribEvent, { type: 'note' }>): void {
     if (severity === 'warning') this.warnings.push(message);
     this.#revivedSlots.addAll(SlotSet.fromRanges(revivedSlots));
+    this.#putBack += putBack;
     if (doubt !== undefined) this.doubts.add(doubt);
     if (restarted !== undefined)
       for (const names of [this.troubled, this.#restarted]) names.add(formatAddress(restarted));

@@ -11,7 +11,7 @@ import type { SlotRange } from '../../protocol/slots/slot-set.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import { isSameRun } from '../../protocol/text/history.ts';
 import type { StoredBatches } from './batch-records.ts';
-import type { JournalFolder, LeftJournal } from './folder.ts';
+import type { BatchesHeader, JournalFolder, LeftJournal } from './folder.ts';
 import { MasterNotes } from './master-notes.ts';
 import { RecordFile, RecordsInMemory } from './record-file.ts';
 import {
@@ -39,8 +39,8 @@ export class Journal extends MasterNotes {
   readonly folder: JournalFolder | undefined;
   readonly #storage: Storage | undefined;
   #file: RecordFile<JournalRecord> | undefined;
-  /** The same file after a failed write, if it has to stay. */
-  #brokenFile: RecordFile<JournalRecord> | undefined;
+  /** The path of that file after a failed write. */
+  #brokenPath: string | undefined;
   readonly #ownIds = new Set<string>();
   readonly #stores = new Map<string, StoredBatches>();
   readonly #seen = new Map<string, LeftJournal['seen']>();
@@ -50,6 +50,10 @@ export class Journal extends MasterNotes {
 
   // What only this run knows. None of it is written to the journal.
   readonly #restorableIds = new Set<string>();
+  readonly #watchedIds = new Set<string>();
+  readonly #finishedElsewhereIds = new Set<string>();
+  /** The attempts whose file of batches stays for the operator. */
+  readonly #keptIds = new Set<string>();
   readonly #unresolved = new Map<string, readonly Damage[]>();
   readonly #formerSourceIds = new Set<string>();
   readonly #newToTarget = new Map<string, SlotSet>();
@@ -124,8 +128,36 @@ export class Journal extends MasterNotes {
     return this.#seen.get(id);
   }
 
+  /** Also records the size that the batches of these slots have reached, so that a file that is cut off shows. */
   setTaking(slots: readonly SlotRange[]): void {
+    for (const [id, store] of this.#stores) {
+      const bytes = store instanceof RecordFile ? store.writtenBytes : 0;
+      if (bytes > this.stateOf({ id }).batchBytes) this.#add({ type: 'batches', legId: id, bytes });
+    }
     this.#addBesideAttempts({ type: 'taking', slots });
+  }
+
+  /** False if the attempt's batches are damaged, cut off or gone. Call it after they were read. Throws system errors. */
+  hasAllBatches(attempt: MoveAttempt): boolean {
+    const { batchBytes, hasDroppedBatches, isIncomplete } = this.stateOf(attempt);
+    const store = this.batchesOf(attempt);
+    if (!store.isWhole || this.isOwn(attempt)) return store.isWhole;
+    return !isIncomplete && store.size >= Math.max(batchBytes, hasDroppedBatches ? 0 : 1);
+  }
+
+  /** Takes the file of the attempt's batches out of the journal, so that it stays. Returns its new path, if there is one. */
+  keepBatches(attempt: MoveAttempt): string | undefined {
+    const store = this.batchesOf(attempt);
+    if (this.#keptIds.has(attempt.id)) return store.path;
+    const [from, to] = [store.path, this.folder?.pathOfDamaged(attempt)];
+    if (from === undefined || to === undefined || attempt.engine !== 'durable') return undefined;
+    store.close();
+    return unlessSystemError(() => {
+      renameFile(from, to);
+      this.#stores.set(attempt.id, new RecordFile(to));
+      this.#keptIds.add(attempt.id);
+      return to;
+    });
   }
 
   setLeftovers(slot: number, keys: readonly Leftover[]): void {
@@ -144,8 +176,20 @@ export class Journal extends MasterNotes {
     return this.#stores.getOrInsertComputed(attempt.id, () => {
       if (!this.hasAttempt(attempt.id)) this.#begin(attempt);
       const path = this.#file && this.folder?.pathOfBatches(attempt);
-      return path === undefined ? new RecordsInMemory() : new RecordFile(path);
+      return path === undefined ? new RecordsInMemory() : new RecordFile(path, () => this.#headerOf(attempt));
     });
+  }
+
+  /** Repeats the records without which the batches of an attempt are of no use, in case the main file is lost. */
+  #headerOf({ id }: MoveAttempt): BatchesHeader {
+    const { attempt, slots } = this.stateOf({ id });
+    const entries = Array.from(slots, (slot) => this.get(slot) ?? []).flat();
+    return {
+      journal: [
+        { type: 'leg', leg: attempt },
+        { type: 'slots', legId: id, slots: entries.map(plainRecord) },
+      ],
+    };
   }
 
   /** Keeps the further batches of the attempt in memory, after its file could not be written. */
@@ -198,7 +242,11 @@ export class Journal extends MasterNotes {
     if (left.length === 0) return;
     this.#leftPaths = left.map(({ path }) => path);
     for (const record of left.flatMap(({ records }) => records)) this.#add(record);
-    for (const { records, seen } of left) for (const { id } of attemptsIn(records)) this.#seen.set(id, seen);
+    for (const { records, seen, isFinishedElsewhere } of left)
+      for (const { id } of attemptsIn(records)) {
+        this.#seen.set(id, seen);
+        if (isFinishedElsewhere === true) this.#finishedElsewhereIds.add(id);
+      }
     for (const attempt of this.allAttempts)
       if (this.folder !== undefined)
         this.#stores.set(attempt.id, new RecordFile(this.folder.pathOfBatches(attempt)));
@@ -209,8 +257,7 @@ export class Journal extends MasterNotes {
   record(attempt: MoveAttempt, slots: readonly SlotRecord[]): void {
     if (slots.length === 0) return;
     if (!this.hasAttempt(attempt.id)) this.#begin(attempt);
-    const plain = slots.map(({ slot, keys, fromOffset, toOffset }) => ({ slot, keys, fromOffset, toOffset }));
-    this.#add({ type: 'slots', legId: attempt.id, slots: plain });
+    this.#add({ type: 'slots', legId: attempt.id, slots: slots.map(plainRecord) });
   }
 
   /** Records that the target had all unnamed keys of these slots at the offset. */
@@ -253,18 +300,24 @@ export class Journal extends MasterNotes {
       return { slot, keys, fromOffset, toOffset };
     });
     this.record(attempt, entries);
-    unlessSystemError(() => this.#stores.get(attempt.id)?.remove());
-    this.#stores.delete(attempt.id);
+    this.#add({ type: 'batches', legId: attempt.id, bytes: 0 });
+    this.#removeBatches(attempt);
   }
 
   end(attempt: MoveAttempt): void {
     this.#add({ type: 'ended', legId: attempt.id });
-    this.dropBatches(attempt, new Map(), undefined);
+    this.#removeBatches(attempt);
+  }
+
+  #removeBatches({ id }: MoveAttempt): void {
+    if (!this.#keptIds.delete(id)) unlessSystemError(() => this.#stores.get(id)?.remove());
+    this.#stores.delete(id);
   }
 
   /** Replaces the record of an attempt. It keeps its slots, but not its unclaimed marks or put-back position. */
   renewAttempt(attempt: MoveAttempt): void {
     this.#add({ type: 'leg', leg: attempt });
+    this.#watchedIds.add(attempt.id);
   }
 
   /** Records that the target has missed or lost its claim to the slots, so that their keys get checked. */
@@ -311,13 +364,28 @@ export class Journal extends MasterNotes {
     return this.#hasCopiesForResume;
   }
 
-  /** Lets this run put back the lost keys of an earlier run's attempt. For its own attempts it always may. */
+  /** Sets the attempts whose targets are running as recorded, so that this run will see a failure of theirs. */
+  watch(attempts: readonly MoveAttempt[]): void {
+    this.#watchedIds.clear();
+    for (const { id } of attempts) this.#watchedIds.add(id);
+  }
+
+  isWatched({ id }: MoveAttempt): boolean {
+    return this.#watchedIds.has(id);
+  }
+
+  /** True if another tool or machine has finished the move that the attempt was a part of. */
+  isFinishedElsewhere({ id }: MoveAttempt): boolean {
+    return this.#finishedElsewhereIds.has(id);
+  }
+
+  /** Lets this run put back the lost keys of an earlier run's attempt. For its own and watched attempts it always may. */
   allowPutBack(attemptId: string): void {
     this.#restorableIds.add(attemptId);
   }
 
   mayPutBack(attemptId: string): boolean {
-    return this.#restorableIds.has(attemptId);
+    return this.#restorableIds.has(attemptId) || this.#watchedIds.has(attemptId);
   }
 
   /** Adds slots of which the target had no key when their move began. Returns all since the source's last restart or failover. */
@@ -352,9 +420,8 @@ export class Journal extends MasterNotes {
       }),
     );
     this.#file = undefined;
-    // Delete the incomplete file, which would mislead a later run. Keep it if that run needs it to find copies of keys.
-    if (this.copyingAttempts.length > 0) this.#brokenFile = file;
-    else unlessSystemError(() => file.remove());
+    file.close();
+    this.#brokenPath = this.folder?.markIncomplete(file.path);
   }
 
   /** For `catch`: turns an error of the system into a TribError. */
@@ -368,17 +435,16 @@ export class Journal extends MasterNotes {
 
   /** Deletes the files, unless a later run needs them. `isReported`: the operator is told of the damage. */
   close({ isReported, isPlanDone }: { isReported: boolean; isPlanDone: boolean }): void {
-    const [file, folder] = [this.#file ?? this.#brokenFile, this.folder];
+    const [path, folder] = [this.#file?.path ?? this.#brokenPath, this.folder];
     if (this.attemptCount === 0 || folder === undefined) return;
     if (isReported) unlessSystemError(() => this.#file?.append({ type: 'reported' }));
-    for (const store of [file, ...this.#stores.values()]) store?.close();
+    for (const store of [this.#file, ...this.#stores.values()]) store?.close();
     // Keep verdicts until they are reported and the plan is done: the run that finishes the move must repeat them.
     const hasNews = this.reported.length + this.recordedDamage.length > 0 && !(isReported && isPlanDone);
     const hasDoubt = this.handOvers.some(({ isInDoubt }) => isInDoubt);
     const isKept = this.attempts.length > 0 || this.#hasOldCopies || hasNews || hasDoubt;
-    if (!isKept) folder.remove([...this.#leftPaths, ...(file === undefined ? [] : [file.path])]);
-    else if (file !== undefined)
-      unlessSystemError(() => renameFile(file.path, folder.pathAfterEnd(file.path)));
+    if (!isKept) folder.remove([...this.#leftPaths, ...(path === undefined ? [] : [path])]);
+    else if (path !== undefined) unlessSystemError(() => renameFile(path, folder.pathAfterEnd(path)));
   }
 
   #add(record: JournalRecord): void {
@@ -393,6 +459,7 @@ export class Journal extends MasterNotes {
   #begin(attempt: MoveAttempt): void {
     this.#ownIds.add(attempt.id);
     this.#restorableIds.add(attempt.id);
+    this.#watchedIds.add(attempt.id);
     this.#add({ type: 'leg', leg: attempt });
     if (this.attemptCount > 1) return;
     this.setInventories(this.inventories);
@@ -404,4 +471,8 @@ export class Journal extends MasterNotes {
     if (this.attemptCount === 0) this.apply(record);
     else this.#add(record);
   }
+}
+
+function plainRecord({ slot, keys, fromOffset, toOffset }: SlotRecord): SlotRecord {
+  return { slot, keys, fromOffset, toOffset };
 }

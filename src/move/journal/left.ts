@@ -54,6 +54,31 @@ export async function readJournal(folder: JournalFolder, left: readonly LeftJour
 }
 
 /**
+ * True if all slots of the journal have reached their targets, although its run has not given them all. The other tool or
+ * machine has then seen to their keys, so the copies have no further use. Pure.
+ */
+export function isFinishedElsewhere(left: LeftJournal, topology: Topology): boolean {
+  const { records } = left;
+  const attempts = attemptsIn(records);
+  // A journal that lacks records would look the same, and a verdict has to be repeated.
+  if (records.some(({ type }) => type === 'incomplete' || type === 'damage')) return false;
+  if (attempts.some(({ isReturn }) => isReturn === true)) return false;
+  const [owners, open] = [slotOwners(topology), slotsInDoubt(topology)];
+  const hasArrived = ({ id, target, targetReplicas }: MoveAttempt): boolean =>
+    [...slotsOf(left, id)].every(
+      (slot) => !open.has(slot) && [target, ...targetReplicas].some((node) => node.id === owners[slot]?.id),
+    );
+  const given = takenSlots(left);
+  // An atomic migration ends by itself, without such a record.
+  for (const { id, engine } of attempts) if (engine === 'atomic') given.addAll(slotsOf(left, id));
+  return [...slotsOf(left)].some((slot) => !given.has(slot)) && attempts.every(hasArrived);
+}
+
+function takenSlots({ records }: LeftJournal): SlotSet {
+  return SlotSet.fromRanges(records.flatMap((record) => (record.type === 'taking' ? record.slots : [])));
+}
+
+/**
  * True if somebody else has finished or undone the move: no slot is open, and one that the run has begun is back with its keys, or has left
  * its source without the run's command. Throws the errors of the system.
  */
@@ -65,6 +90,8 @@ export async function isEndedByAnother(
 ): Promise<boolean> {
   // After a verdict of missing keys, closed slots are no sign of somebody else: our own `trib fix` closes them.
   const hasVerdict = damageIn(left.records).some(({ keys }) => keys > 0);
+  // A journal that lacks records does not show how far its own run has come.
+  if (left.records.some(({ type }) => type === 'incomplete')) return false;
   const journal = await readJournal(folder, [left]);
   const [owners, open] = [slotOwners(topology), slotsInDoubt(topology)];
   const entries = [...slotsOf(left)].flatMap((slot) => journal.get(slot) ?? []);
@@ -87,9 +114,7 @@ export async function isEndedByAnother(
       !hasVerdict &&
       (isSourceSame || areBack(new SlotSet(closed.map(({ slot }) => slot)), journal, topology, pool))
     );
-  const taken = SlotSet.fromRanges(
-    left.records.flatMap((record) => (record.type === 'taking' ? record.slots : [])),
-  );
+  const taken = takenSlots(left);
   // Find slots that moved although the run had not finished them. trib 0.5 wrote no "taking" records, so compare its
   // counts instead. Atomic migrations do not count: once begun, they end by themselves.
   const wasUnfinished = ({ slot, keys, fromOffset }: Entry): boolean =>

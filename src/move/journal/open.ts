@@ -15,6 +15,7 @@ import { countMovedSlots } from '../../plan/slots-of-plan.ts';
 import { stepsOf } from '../../plan/steps/kinds.ts';
 import { JournalFolder, type LeftJournal } from './folder.ts';
 import { Journal } from './journal.ts';
+import { isFinishedElsewhere } from './left.ts';
 
 export function folderOf({ options }: Plan, { journalDir }: Context): JournalFolder | undefined {
   const dir = journalDir ?? (options.durable === true ? folderOfTrib('XDG_STATE_HOME') : undefined);
@@ -25,7 +26,11 @@ export function folderOf({ options }: Plan, { journalDir }: Context): JournalFol
 export function leftJournals(plan: Plan, topology: Topology, context: Context): LeftJournal[] {
   if (!operationTraits[plan.operation].readsJournals) return [];
   const all = folderOf(plan, context)?.leftFor(topology.nodes) ?? [];
-  return all.map((left) => ({ ...left, records: relocateRecords(left.records, topology) }));
+  return all.map((left) => ({
+    ...left,
+    records: relocateRecords(left.records, topology),
+    isFinishedElsewhere: isFinishedElsewhere(left, topology),
+  }));
 }
 
 /** Creates the journal of this run. Throws a TribError ("usage") if a durable move has no place for its copies. */
@@ -71,7 +76,7 @@ export function blockedByUnfinished(missingKeys: number, topology: Topology, has
       unchanged: true,
       hint: [
         hasCopies
-          ? say`This machine has copies. This puts them back, and finishes the move: ${resume}`
+          ? say`This machine has copies. This puts them back or sets them aside, and finishes the move: ${resume}`
           : say`Copy the RDB or append only file of its source first. Then this says whether they are lost, and finishes the move: ${resume}`,
         toForget('If you have given up that move, and miss no keys', seedsOf(topology)),
       ],

@@ -100,19 +100,9 @@ export interface Batch {
 
 /**
  * "on the source": it has not left, or is an old copy. "same": equal to its copy. "elsewhere": it has left the source, but is
- * not on the target. "unseen": the node has refused to tell. Two kinds of absent keys are never put back, see verdict/doubts.ts:
- * "overtaken" ones were probably deleted, and "unconfirmed" ones are of a batch whose end trib has not seen.
+ * not on the target. "unseen": the node has refused to tell.
  */
-export type Found =
-  | 'on the source'
-  | 'expired'
-  | 'same'
-  | 'present'
-  | 'elsewhere'
-  | 'absent'
-  | 'overtaken'
-  | 'unconfirmed'
-  | 'unseen';
+export type Found = 'on the source' | 'expired' | 'same' | 'present' | 'elsewhere' | 'absent' | 'unseen';
 
 /** An atomic migration whose end has not been judged yet. */
 export interface HandOver extends Pick<MoveAttempt, 'source' | 'sourceReplicas'> {
@@ -150,6 +140,10 @@ export type JournalRecord =
   | { readonly type: 'unclaimed'; readonly slots: readonly SlotRange[] }
   /** The target is about to take these slots after MIGRATE. */
   | { readonly type: 'taking'; readonly slots: readonly SlotRange[] }
+  /** The file with the attempt's batches has at least this size. 0: its batches were dropped, and it begins anew. */
+  | { readonly type: 'batches'; readonly legId: string; readonly bytes: number }
+  /** The journal lacks records: its disk was full, or it was rebuilt from a file of batches. */
+  | { readonly type: 'incomplete' }
   /** Replaces earlier records of this slot. */
   | { readonly type: 'leftovers'; readonly slot: number; readonly keys: readonly Leftover[] }
   /** Replaces an earlier record of this migration. */
@@ -243,6 +237,8 @@ export function recordSchema(begunMs: number): v.GenericSchema<unknown, JournalR
     v.object({ type: v.literal('slots'), legId: text, slots: v.array(slot) }),
     v.object({ type: v.literal('unclaimed'), slots }),
     v.object({ type: v.literal('taking'), slots }),
+    v.object({ type: v.literal('batches'), legId: text, bytes: count }),
+    v.object({ type: v.literal('incomplete') }),
     v.object({ type: v.literal('leftovers'), slot: count, keys: v.array(v.tuple([count, v.string()])) }),
     v.object({ type: v.literal('hand-over'), handOver }),
     v.object({ type: v.literal('hand-over-ended'), id: text }),

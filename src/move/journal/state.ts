@@ -25,6 +25,11 @@ interface AttemptState<Slots = SlotSet> {
   readonly unclaimed: Slots;
   /** See the record "put-back". */
   position: number;
+  /** See the record "batches". */
+  batchBytes: number;
+  hasDroppedBatches: boolean;
+  /** The journal may lack any record of it. */
+  isIncomplete: boolean;
   isEnded: boolean;
 }
 
@@ -113,13 +118,20 @@ export class JournalState {
     );
   }
 
+  /** The other slots of the attempt, all of whose sent keys should be in its batches. */
+  namedOf({ id }: MoveAttempt): Entry[] {
+    return [...this.#entries.values()].filter(
+      ({ attemptId, fromOffset }) => attemptId === id && fromOffset === undefined,
+    );
+  }
+
   protected apply(record: JournalRecord): void {
     switch (record.type) {
       case 'leg': {
-        const slots = this.#attempts.get(record.leg.id)?.slots ?? new SlotSet();
         this.#attempts.set(record.leg.id, {
+          ...{ slots: new SlotSet(), batchBytes: 0, hasDroppedBatches: false, isIncomplete: false },
+          ...this.#attempts.get(record.leg.id),
           attempt: record.leg,
-          slots,
           unclaimed: new SlotSet(),
           position: 0,
           isEnded: false,
@@ -135,6 +147,15 @@ export class JournalState {
       case 'unclaimed':
         for (const { slots, unclaimed } of this.#attempts.values())
           unclaimed.addAll(slots.within(record.slots));
+        break;
+      case 'batches':
+        Object.assign(this.#attempts.get(record.legId) ?? {}, {
+          batchBytes: record.bytes,
+          ...(record.bytes === 0 && { hasDroppedBatches: true }),
+        });
+        break;
+      case 'incomplete':
+        for (const state of this.#attempts.values()) state.isIncomplete = true;
         break;
       case 'leftovers':
         this.#leftovers.set(record.slot, record.keys);

@@ -8,7 +8,7 @@ import { advice, asAlternative, say, withFlag } from '../../core/advice.ts';
 import { filterAsync, sumOf } from '../../core/collections.ts';
 import { counted } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
-import { ifSystemError } from '../../core/expected-errors.ts';
+import { ifSystemError, unlessSystemError } from '../../core/expected-errors.ts';
 import { operationTraits } from '../../plan/operation-traits.ts';
 import type { Plan } from '../../plan/plan.ts';
 import { slotsOfPlan } from '../../plan/slots-of-plan.ts';
@@ -34,7 +34,11 @@ import { examine } from '../verdict/examine.ts';
 import { byShards, failedAttempts, mastersOf } from '../verdict/observe-target.ts';
 import { Scene } from '../verdict/scene.ts';
 import { undoneElectionOf } from '../verdict/undone-elections.ts';
+import { discardFinished } from './finished-elsewhere.ts';
+import { doubtsOfIncomplete } from './incomplete.ts';
 import { findOldCopies, oldCopiesLeft } from './old-copies.ts';
+import { foreseeCopies } from './put-back.ts';
+import { recordVerdicts } from './review.ts';
 import { erasedBy, refuseBesideUnsaved } from './unsaved-masters.ts';
 
 export interface EarlierRuns {
@@ -72,6 +76,7 @@ export async function inheritJournal(
   for (const handOver of superseded.flatMap(({ records }) => handOversIn(records)))
     journal.setHandOver(handOver);
   await journal.takeOver(left);
+  recordVerdicts(journal, doubtsOfIncomplete(left, topology));
   journal.addEarlierTargets(
     ...(context.earlierTargets ?? []),
     ...others
@@ -82,6 +87,8 @@ export async function inheritJournal(
   // Delete the superseded journals of other moves now. By them, keys that this plan moves back would look like old
   // copies.
   journal.folder?.forget(superseded.filter((one) => !isOfPlan(one, plan)));
+  for (const one of others.filter((one) => one.isFinishedElsewhere === true && !superseded.includes(one)))
+    await discardFinished(one, journal, topology, context);
   return { left, superseded };
 }
 
@@ -163,14 +170,14 @@ export async function* refuseBesideUnfinished(
   const atStake = unfinished.filter(
     (one) => isRepeated || movesSlots(one) || emptiesSource(plan, one, topology),
   );
-  const { lostKeys, missingKeys, putBacks } = await recoverySteps(atStake, plan, topology, context);
+  const { lostKeys, missingKeys, copiedKeys } = await recoverySteps(atStake, plan, topology, context);
   // Add the losses of earlier verdicts. The journal has continued from the remaining keys, so they are not found again.
   const judged = sumOf(
     atStake.flatMap(({ records }) => damageIn(records)),
     ({ keys }) => keys,
   );
   if ((isRepeated ? lostKeys : missingKeys + judged) > 0)
-    throw blockedByUnfinished(missingKeys + judged, topology, putBacks.length > 0);
+    throw blockedByUnfinished(missingKeys + judged, topology, copiedKeys > 0);
   const { deletions } = await recoverySteps(left.filter(movesSlots), plan, topology, context);
   const revived = deletions.filter(({ node, slots, keys }) =>
     moves.some(
@@ -224,6 +231,15 @@ export async function refuseRollBackBeforePutBack(
   );
 }
 
+interface Recovery {
+  readonly putBacks: PutBack[];
+  readonly deletions: DeleteOldCopies[];
+  readonly lostKeys: number;
+  readonly missingKeys: number;
+  /** Those of the missing keys of which this machine has copies. */
+  readonly copiedKeys: number;
+}
+
 /** The steps that the journal calls for. `spared`: slots that others are moving. Throws a TribError. */
 export async function recoverySteps(
   left: readonly LeftJournal[],
@@ -231,9 +247,9 @@ export async function recoverySteps(
   topology: Topology,
   context: Context,
   spared: readonly SlotRange[] = [],
-): Promise<{ putBacks: PutBack[]; deletions: DeleteOldCopies[]; lostKeys: number; missingKeys: number }> {
+): Promise<Recovery> {
   const folder = folderOf(plan, context);
-  const keys = { lostKeys: 0, missingKeys: 0 };
+  const keys = { lostKeys: 0, missingKeys: 0, copiedKeys: 0 };
   if (left.length === 0 || folder === undefined) return { putBacks: [], deletions: [], ...keys };
   const journal = await readJournal(folder, left);
   const { pool, clock } = context;
@@ -249,10 +265,13 @@ export async function recoverySteps(
     const scenes = await Promise.all(
       attempts.map((attempt) => Scene.of(attempt, masters, { ...context, isPreview: true })),
     );
-    const fates = await examine(scenes, journal).catch(journal.unreadable);
+    const bytes = sumOf(attempts, (attempt) => unlessSystemError(() => journal.batchesOf(attempt).size) ?? 0);
+    const foreseen = foreseeCopies(folder.freeBytes() > bytes);
+    const fates = await examine(scenes, journal, foreseen).catch(journal.unreadable);
     doubtful.push(...fates.slots.ranges());
     keys.lostKeys += fates.of('lost')?.missing ?? 0;
     keys.missingKeys += fates.missing;
+    keys.copiedKeys += fates.copies.keys + fates.setAside;
     const { oldestMs, ...copies } = fates.copies;
     const node = masters.step[masters.isGone === true ? 'source' : 'target'];
     const ageMs = Math.max(0, Math.round(clock.nowMs() - oldestMs));

@@ -25,6 +25,7 @@ import { databasesOf } from '../../survey/databases.ts';
 import { askInfo, transfersOf } from '../../survey/removals.ts';
 import { countKeysBySlot, keysIn, listKeys } from '../../survey/slot-keys.ts';
 import type { MoveContext } from '../context.ts';
+import { copyOf } from '../journal/batch-records.ts';
 import type { JournalFolder } from '../journal/folder.ts';
 import type { Journal } from '../journal/journal.ts';
 import type { MoveAttempt } from '../journal/records.ts';
@@ -147,13 +148,14 @@ export async function deleteOldCopies(step: DeleteOldCopies, context: MoveContex
   try {
     return await deleteAll(step, aside, context).catch(journal.unreadable);
   } finally {
-    unlessSystemError(() => aside.end());
-    if (aside.count > 0)
+    if (aside.count > 0) {
+      unlessSystemError(() => aside.sync());
       emit(
         warning(
           say`${nameOfRef(step.owner)} lacks ${counted(aside.count, 'key')} of these copies, as it does if clients have deleted them. They are kept in ${aside.path}. If your application misses them: ${advice`trib restore ${aside.path} ${nameOfRef(step.owner)}`}`,
         ),
       );
+    }
   }
 }
 
@@ -202,7 +204,7 @@ async function deleteAll(step: DeleteOldCopies, aside: SetAside, context: MoveCo
     const settled = await stillSettled(some);
     const keys = settled.flatMap((slot) => keysOf.get(slot) ?? []);
     await setLackingAside(client, owner.in(database), keys, (key, payload, ttlMs) =>
-      aside.add(database, key, { payload, expireAtMs: ttlMs < 0 ? 0 : clock.nowMs() + ttlMs }),
+      aside.add(database, [copyOf(key, payload, ttlMs < 0 ? 0 : clock.nowMs() + ttlMs)]),
     );
     await deleteImported(client, keys);
     deleted += keys.length;

@@ -1,127 +1,146 @@
-/** Restores lost keys from the copies in the journal. Overwrites nothing. */
+/** Puts lost keys back from the copies in the journal, and sets the other copies aside. Overwrites nothing. */
 
 import { ReplyError } from '../../client/command.ts';
 import { deletedKeysWarning, note, warning } from '../../context/events.ts';
 import { advice, say, type Text } from '../../core/advice.ts';
 import { counted } from '../../core/counted.ts';
-import { type NodeRef, nameOfRef } from '../../plan/steps/step-kind.ts';
+import { expectSystemError } from '../../core/expected-errors.ts';
+import { nameOfRef } from '../../plan/steps/step-kind.ts';
 import { nameSlots, SlotSet } from '../../protocol/slots/slot-set.ts';
 import { isBusyKeyError } from '../../protocol/text/server-replies.ts';
-import { keyLines } from '../../transfer/keys-differ.ts';
-import { nameOfKey } from '../../transfer/live/scope.ts';
 import type { MoveContext } from '../context.ts';
-import type { Masters } from '../journal/attempt.ts';
-import type { JournalFolder } from '../journal/folder.ts';
-import type { Batch, JournalKey } from '../journal/records.ts';
+import type { KeyCopy } from '../journal/batch-records.ts';
+import type { Batch } from '../journal/records.ts';
 import { refuseAny } from '../slot-commands.ts';
-import { isWithheld, mayBeDeleted, type Restore } from '../verdict/examine.ts';
+import type { CopyPlace, UseCopies } from '../verdict/examine.ts';
+import type { CopyUse } from '../verdict/judge-batches.ts';
+import type { Scene } from '../verdict/scene.ts';
 import { SetAside } from './set-aside.ts';
 
-const maxNames = 50;
+type Restoring = Pick<MoveContext, 'journal' | 'clock' | 'random' | 'emit'>;
 
-type Reason = 'changed' | 'unconfirmed';
+/** There is a file for each, because only absent keys can be restored. */
+type Kind = 'absent' | 'present';
+
+/** Says where the copies would go, for a plan. `hasRoom`: the state folder can take a file with all of them. */
+export function foreseeCopies(hasRoom: boolean): UseCopies {
+  const placeOf = (use: CopyUse): CopyPlace =>
+    use === 'put back' || (use === 'set aside' && !hasRoom) ? 'journal' : 'file';
+  return async (_, uses) => uses.map((use) => use && placeOf(use));
+}
 
 export class Restorer {
-  readonly #context: MoveContext;
+  readonly #scene: Scene;
+  readonly #context: Restoring;
   #restored = 0;
-  /** Slots with a restored key that may have been deleted instead of lost. */
-  readonly #unsure = new SlotSet();
-  readonly #unsureNames: string[] = [];
-  #unsureCount = 0;
-  /** A file for each reason, because only unconfirmed keys are worth restoring. */
-  readonly #files = new Map<Reason, SetAside>();
+  readonly #restoredSlots = new SlotSet();
+  readonly #files = new Map<Kind, SetAside>();
+  /** The attempts with a key that was neither kept nor put back. */
+  readonly #unsettledIds = new Set<string>();
 
-  constructor(context: MoveContext) {
+  /** `scene`: that of one of the attempts whose copies it uses. */
+  constructor(scene: Scene, context: Restoring) {
+    this.#scene = scene;
     this.#context = context;
   }
 
-  /**
-   * Restores the absent keys of a batch if this run may, and sets aside the copies that could undo what clients have
-   * done. Throws a TribError.
-   */
-  readonly restore: Restore = async (sighting, fates, scene) => {
-    const { batch, found } = sighting;
-    const { clock, journal } = this.#context;
-    for (const [index, key] of batch.keys.entries())
-      if (fates[index] !== 'kept' && isWithheld(batch, found[index], scene))
-        this.#setAside(batch, key, found[index] === 'unconfirmed' ? 'unconfirmed' : 'changed');
-    if (!journal.mayPutBack(batch.attemptId) || scene.mayHaveLeft(batch)) return { fates, found };
-    const holder = scene.holderOf(batch.slot)?.in(batch.database);
-    const nowMs = clock.nowMs();
-    const lost = batch.keys.flatMap(({ name, copy }, index) => {
-      if (copy === undefined || fates[index] === 'kept' || found[index] !== 'absent') return [];
-      const ttl = copy.expireAtMs && Math.max(1, Math.round(copy.expireAtMs - nowMs));
-      return { index, command: ['RESTORE-ASKING', name, ttl, copy.payload] };
-    });
-    const commands = lost.map(({ command }) => command);
-    const replies = await scene.send(holder, commands);
-    const isTaken = replies.map((reply) => reply instanceof ReplyError && isBusyKeyError(reply.message));
-    if (holder !== undefined)
-      refuseAny(
-        holder,
-        commands,
-        replies.map((reply, at) => (isTaken[at] ? null : reply)),
-      );
-    const after = [...fates];
-    for (const [at, { index }] of lost.entries()) {
-      if (isTaken[at]) {
-        this.#setAside(batch, batch.keys[index] as JournalKey, 'changed');
-        continue;
-      }
-      this.#restored++;
-      if (mayBeDeleted(sighting, after[index] ?? 'unknown'))
-        this.#noteUnsure(batch, batch.keys[index] as JournalKey);
-      after[index] = 'kept';
-    }
-    if (lost.length > 0 && !found.includes('unseen')) journal.recordPutBack(batch);
-    return { fates: after, found: found.map((place) => (place === 'absent' ? 'present' : place)) };
+  /** Throws a TribError, or a system error if a copy that must not be put back cannot be written. */
+  readonly useCopies: UseCopies = async ({ batch, found }, uses, scene) => {
+    const { journal } = this.#context;
+    const places: CopyPlace[] = [];
+    const withUse = (...wanted: CopyUse[]): number[] =>
+      uses.flatMap((use, index) => (use !== undefined && wanted.includes(use) ? index : []));
+    const setAside = (indexes: readonly number[], kind: Kind): boolean => {
+      const mustSucceed = kind === 'absent' && uses.includes('withhold') && journal.isOnDisk(scene.attempt);
+      const isWritten = indexes.length === 0 || this.#write(batch, indexes, kind, mustSucceed);
+      if (isWritten) for (const index of indexes) places[index] = 'file';
+      return isWritten;
+    };
+    const hasFile = setAside(withUse('set aside', 'withhold'), 'absent');
+    const waiting = hasFile ? withUse('put back') : withUse('put back', 'set aside');
+    for (const index of waiting) places[index] = 'journal';
+    const mayPutBack = journal.mayPutBack(batch.attemptId) && scene.holderOf(batch.slot) !== undefined;
+    const absent = mayPutBack ? waiting.filter((at) => found[at] === 'absent') : [];
+    const existing = await this.#putBack(batch, absent, scene);
+    for (const index of absent) places[index] = existing.includes(index) ? undefined : 'target';
+    if (!journal.isFinishedElsewhere(scene.attempt))
+      setAside([...withUse('compare'), ...existing], 'present');
+    // A later run skips the batches up to a recorded one, so none of them may still need a verdict.
+    if (places.some((place) => place !== 'target')) this.#unsettledIds.add(batch.attemptId);
+    if (absent.length > 0 && !this.#unsettledIds.has(batch.attemptId)) journal.recordPutBack(batch);
+    return places;
   };
 
-  /** Deletes the copies that were set aside. After a clean restart, they differ only because clients have changed the keys. */
+  /** Deletes the files again, if the keys turn out to be safe or the journal stays for a later run. */
   dropFiles(): void {
     this.#context.journal.folder?.remove(Array.from(this.#files.values(), ({ path }) => path));
     this.#files.clear();
   }
 
-  /** Completes the files of copies that were set aside, and reports what was and was not put back. */
-  end({ step, isGone }: Masters): void {
+  /** Syncs the files, and reports what was and was not put back. Throws system errors. */
+  end(): void {
     const { emit } = this.#context;
-    for (const file of this.#files.values()) file.end();
-    for (const message of this.describeFiles(isGone === true ? step.source : step.target))
-      emit(warning(message));
-    const lacking = isGone === true ? 'the cluster' : nameOfRef(step.target);
-    if (this.#restored > 0) emit(note(`Put back ${counted(this.#restored, 'key')} that ${lacking} lacked.`));
-    if (this.#unsure.size > 0)
-      emit(
-        deletedKeysWarning(
-          this.#unsure,
-          `No server shows whether the keys that trib has put back in ${nameSlots(this.#unsure)} were lost or deleted.`,
-          keyLines(this.#unsureNames, this.#unsureCount),
-        ),
-      );
+    const { step, isGone } = this.#scene.masters;
+    if (this.#restored > 0) {
+      const lacking = isGone === true ? 'the cluster' : nameOfRef(step.target);
+      const cause = `The keys that trib has put back in ${nameSlots(this.#restoredSlots)} are as they were when they moved, so later writes to them are lost.`;
+      emit(note(`Put back ${counted(this.#restored, 'key')} that ${lacking} lacked.`));
+      emit({ ...deletedKeysWarning(this.#restoredSlots, cause), putBack: this.#restored });
+    }
+    for (const file of this.#files.values()) file.sync();
+    for (const message of this.describeFiles()) emit(warning(message));
   }
 
-  /** Where the keys are that were not put back, and what to do with them. */
-  describeFiles(master: NodeRef): Text[] {
-    return Array.from(this.#files, ([reason, { count, path }]) => {
-      const keys = `${counted(count, 'moved key was', 'moved keys were')} not put back`;
-      return reason === 'changed'
-        ? `${keys}, because clients may have created them anew or deleted them since. Their contents at the time of the move are in ${path}: load it into a spare server to compare, and then delete it.`
-        : say`${keys}, because trib has not seen their batch end, and clients may have deleted or changed them since it was copied. Their copies are in ${path}. If your application misses them, this restores them and overwrites nothing: ${advice`trib restore ${path} ${nameOfRef(master)}`}`;
+  /** Says where the keys are that were not put back, and what to do with them. */
+  describeFiles(): Text[] {
+    const { attempt, masters } = this.#scene;
+    const master = nameOfRef(masters.step[masters.isGone === true ? 'source' : 'target']);
+    return Array.from(this.#files, ([kind, { count, path }]) =>
+      kind === 'present'
+        ? `${counted(count, 'moved key was', 'moved keys were')} not put back, because clients may have created them anew. Their contents at the time of the move are in ${path}: load it into a spare server to compare, and then delete it.`
+        : say`${counted(count, 'absent key was', 'absent keys were')} not put back, because clients may have deleted them; their copies are in ${path}. Delete that file only if ${nameOfRef(attempt.target)} was shut down cleanly and has loaded its files, and otherwise restore it: ${advice`trib restore ${path} ${master}`}`,
+    );
+  }
+
+  /** Returns the indexes of the keys that a client has created meanwhile. */
+  async #putBack(batch: Batch, indexes: readonly number[], scene: Scene): Promise<number[]> {
+    const holder = scene.holderOf(batch.slot)?.in(batch.database);
+    if (holder === undefined || indexes.length === 0) return [];
+    const nowMs = this.#context.clock.nowMs();
+    const commands = copiesAt(batch, indexes).map(({ name, copy }) => {
+      const ttl = copy.expireAtMs && Math.max(1, Math.round(copy.expireAtMs - nowMs));
+      return ['RESTORE-ASKING', name, ttl, copy.payload];
     });
+    const replies = await scene.send(holder, commands);
+    const isTaken = replies.map((reply) => reply instanceof ReplyError && isBusyKeyError(reply.message));
+    refuseAny(
+      holder,
+      commands,
+      replies.map((reply, at) => (isTaken[at] ? null : reply)),
+    );
+    const existing = indexes.filter((_, at) => isTaken[at]);
+    this.#restored += indexes.length - existing.length;
+    if (existing.length < indexes.length) this.#restoredSlots.add(batch.slot);
+    return existing;
   }
 
-  #noteUnsure({ slot, database }: Batch, { name }: JournalKey): void {
-    this.#unsure.add(slot);
-    if (this.#unsureCount++ < maxNames)
-      this.#unsureNames.push(nameOfKey({ db: database, key: name.latin1Slice() }));
-  }
-
-  #setAside({ database, attemptId }: Batch, { name, copy }: JournalKey, reason: Reason): void {
+  /** Returns false if there is no state folder, or if the file cannot be written. */
+  #write(batch: Batch, indexes: readonly number[], kind: Kind, mustSucceed: boolean): boolean {
     const { journal, random } = this.#context;
-    const begin = () => new SetAside((journal.folder as JournalFolder).pathOfSetAside(random.hex(8)));
-    // Without a state folder there is no place for the file. The key then counts as missing, like one without a copy.
-    if (copy !== undefined && journal.isOnDisk({ id: attemptId }))
-      this.#files.getOrInsertComputed(reason, begin).add(database, name, copy);
+    if (journal.folder === undefined) return false;
+    const file = this.#files.get(kind) ?? new SetAside(journal.folder.pathOfSetAside(random.hex(8)));
+    try {
+      file.add(batch.database, copiesAt(batch, indexes));
+    } catch (error) {
+      if (mustSucceed) throw error;
+      expectSystemError(error);
+      return false;
+    }
+    this.#files.set(kind, file);
+    return true;
   }
+}
+
+function copiesAt({ keys }: Batch, indexes: readonly number[]): KeyCopy[] {
+  return indexes.map((index) => keys[index] as KeyCopy);
 }

@@ -49,6 +49,16 @@ export function recordVerdicts(journal: Journal, verdicts: readonly FailureVerdi
 const isVisible = (state: SlotState): boolean => state !== 'half-open' && state !== 'unclaimed';
 
 /**
+ * Notes which targets are as the journal has last seen them. If one of these fails from now on, this run has seen it, and
+ * puts back the keys that it can prove to be lost.
+ */
+export async function watchTargets(context: MoveContext): Promise<void> {
+  const { journal } = context;
+  const failed = await failedAttempts(journal.attempts, context);
+  journal.watch(journal.attempts.filter((attempt) => !failed.includes(attempt)));
+}
+
+/**
  * Judges the failed attempts that have sent these slots to this target, before a move continues or after it ends. Takes
  * the masters from `ends` without a survey, because clients are waiting. Throws a TribError.
  */
@@ -121,23 +131,27 @@ function reviewTarget(
       throw new EndChanged(`${nameOfRef(masters.step.target)} has failed over.`);
 
     // The copies can take gigabytes, so each batch is put back as it is looked up.
-    const restorer = new Restorer(context);
-    const fates = await examine(scenes, journal, restorer.restore)
-      .then((found) => {
-        if (looksLikeCleanRestart({ attempt: scene.attempt, change: scene.shown.change, fates: found }))
-          restorer.dropFiles();
+    const restorer = new Restorer(scene, context);
+    const fates = await examine(scenes, journal, restorer.useCopies)
+      .then(async (found) => {
+        await scene.refuseChanged();
+        const isClean = looksLikeCleanRestart({ ...scene.shown, attempt: scene.attempt, fates: found });
+        if (isClean || found.copies.keys > 0) restorer.dropFiles();
         return found;
       })
-      .finally(() => restorer.end(masters))
+      .catch((error: unknown) => {
+        // The next review finds these copies in the journal again.
+        restorer.dropFiles();
+        throw error;
+      })
+      .finally(() => restorer.end())
       .catch(journal.unreadable);
-    await scene.refuseChanged();
-    const isDurable = scenes.every(({ attempt }) => attempt.engine === 'durable');
-    const seen = await observeTarget(
-      scene,
-      fates,
-      (master) => (isDurable ? restorer.describeFiles(master) : []),
-      context,
-    );
+    const incomplete = scenes.filter(({ attempt }) => fates.incompleteIds.has(attempt.id));
+    const files = [
+      ...restorer.describeFiles(),
+      ...incomplete.map(({ attempt }) => keepIncomplete(attempt, journal)),
+    ];
+    const seen = await observeTarget(scene, fates, files, context);
     if (lacksCopies(seen) && plan.steps.length > 0)
       emit(warning(copyFilesNow(scene.attempt, isCutOff(scene.attempt, context))));
 
@@ -146,6 +160,13 @@ function reviewTarget(
     recordVerdicts(journal, verdicts);
     for (const one of scenes) await continueAttempt(one, context);
   });
+}
+
+/** Keeps what is left of an attempt's batches, and returns the sentence that says so. */
+function keepIncomplete(attempt: MoveAttempt, journal: Journal): string {
+  const path = journal.keepBatches(attempt);
+  const lacks = `The journal lacks some of the keys that went to ${nameOfRef(attempt.target)}, so trib could only count those`;
+  return path === undefined ? `${lacks}.` : `${lacks}. Its damaged file is kept as ${path}.`;
 }
 
 function leaveToResume(

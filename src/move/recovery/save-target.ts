@@ -31,7 +31,7 @@ const childFields = ['rdb_bgsave_in_progress', 'aof_rewrite_in_progress'];
 const isSilent = 'has shown no progress for over ten minutes, and trib cannot tell whether it will end';
 const hints = {
   refused: 'It would lose them in a restart. If it uses snapshots, run BGSAVE there.',
-  failed: 'It would lose them in a restart. See its log, and run BGSAVE there.',
+  failed: 'It would lose them in a restart. See its log, and the free space of its disk.',
   silent: 'It would lose them in a restart until that save ends. See its log and its disk.',
   spared: 'It would lose them in a restart. Copy that file, and then run BGSAVE there.',
   shared: `It could lose them in a restart. Give each node its own dir. ${unlessSeparate}.`,
@@ -44,6 +44,8 @@ export type Saving = 'saved' | 'keeps no files' | 'interrupted';
 export class NotSaved extends TribError {
   /** True if the server has not tried to save. */
   readonly isRefused: boolean;
+  /** True if it has tried, and that has failed or has stopped making progress. */
+  readonly hasFailed: boolean;
 
   constructor({ address }: NodeClient, reason: string, kind: keyof typeof hints) {
     super(
@@ -55,6 +57,7 @@ export class NotSaved extends TribError {
       },
     );
     this.isRefused = kind === 'refused' || kind === 'spared' || kind === 'shared';
+    this.hasFailed = kind === 'failed' || kind === 'silent';
   }
 }
 
@@ -189,7 +192,7 @@ async function untilDiskIsIdle(target: NodeClient, context: StepContext): Promis
       : idleDiskWithinMs;
   const info = await untilIdle(target, ['aof_pending_bio_fsync'], { timeoutMs, from: 'start' }, context);
   if (info?.get('aof_last_write_status') === 'err')
-    throw new NotSaved(target, 'it cannot write its append only file', 'unsynced');
+    throw new NotSaved(target, 'it cannot write its append only file', 'failed');
   if (info === undefined && !context.signal.aborted)
     throw new NotSaved(
       target,

@@ -283,11 +283,20 @@ async function save(
     );
     return isUnapproved ? 'unsaved' : saving;
   } catch (error) {
+    if (error instanceof NotSaved && error.hasFailed) throw saveAgain(node, error);
     if (!(error instanceof NotSaved) || (erasesFiles && !error.isRefused)) throw error;
     if (erasesFiles) await refuseToEraseFiles(node, error, context);
     emit(warning(unavoidable('unsaved-target', say`${error.text} ${wholeHint(error)}`)));
     return 'unsaved';
   }
+}
+
+/** Returns the error that ends the run. Its journal stays, with the copies of the keys, until the target has saved. */
+function saveAgain(target: NodeRef, cause: NotSaved): TribError {
+  return new TribError('failed', cause.text, {
+    ...{ reason: 'data-at-risk', node: cause.node, cause },
+    hint: [...cause.remedies, say`Then this has it save again: ${advice`trib resume ${nameOfRef(target)}`}`],
+  });
 }
 
 /**

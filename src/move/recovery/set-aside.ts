@@ -1,20 +1,22 @@
 /** Keeps the copies that trib may neither put back nor destroy as an RDB file for the operator. */
 
-import { appendFileSync, mkdirSync, writeFileSync } from 'node:fs';
+import { appendFileSync, mkdirSync, rmSync, truncateSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { timeAsInt64 } from '../../core/int64.ts';
 import { syncFolder } from '../../core/platform/files.ts';
 import { DUMP_FOOTER_BYTES } from '../../protocol/rdb/dump.ts';
 import { magicOf } from '../../protocol/rdb/version.ts';
-import type { Dump } from '../journal/records.ts';
+import type { KeyCopy } from '../journal/batch-records.ts';
 
 const [expireTimeMs, selectDatabase, endOfFile, length32] = [0xfc, 0xfe, 0xff, 0x80];
-/** The size of the RDB checksum. trib writes zeros, which turn the check off. */
-const checksumBytes = 8;
+/** The end of the file, and a checksum of zeros, which turns the check off. */
+const trailer = Buffer.concat([Buffer.of(endOfFile), Buffer.alloc(8)]);
 
 export class SetAside {
   readonly path: string;
   readonly #names = new Set<string>();
+  /** The size of the file without its trailer. */
+  #bytes = 0;
 
   /** The first copy creates the file. */
   constructor(path: string) {
@@ -25,37 +27,46 @@ export class SetAside {
     return this.#names.size;
   }
 
-  /**
-   * Appends a key, unless the file has it. A DUMP payload is the type and value of an RDB entry, followed by the RDB
-   * version. Throws system errors.
-   */
-  add(database: number, key: Buffer, { payload, expireAtMs }: Dump): void {
-    const name = `${database} ${key.latin1Slice()}`;
-    if (this.#names.has(name)) return;
-    const end = payload.length - DUMP_FOOTER_BYTES;
-    if (this.count === 0) {
-      mkdirSync(dirname(this.path), { recursive: true, mode: 0o700 });
-      writeFileSync(this.path, magicOf(payload.readUInt16LE(end)), { mode: 0o600 });
+  /** Appends the keys that the file lacks. Throws system errors, and then leaves the file as it was. */
+  add(database: number, copies: readonly KeyCopy[]): void {
+    const idOf = ({ name }: KeyCopy): string => `${database} ${name.latin1Slice()}`;
+    const added = copies.filter((one) => !this.#names.has(idOf(one)));
+    const payload = added[0]?.copy.payload;
+    if (payload === undefined) return;
+    const magic = this.count > 0 ? [] : [magicOf(payload.readUInt16LE(payload.length - DUMP_FOOTER_BYTES))];
+    const entries = Buffer.concat([
+      ...magic.map((text) => Buffer.from(text)),
+      ...[Buffer.of(selectDatabase), lengthOf(database)],
+      ...added.flatMap(entryOf),
+    ]);
+    mkdirSync(dirname(this.path), { recursive: true, mode: 0o700 });
+    try {
+      this.#endWith(Buffer.concat([entries, trailer]));
+    } catch (error) {
+      if (this.count === 0) rmSync(this.path, { force: true });
+      else this.#endWith(trailer);
+      throw error;
     }
-    this.#names.add(name);
-    const entry = [
-      expiryOf(expireAtMs),
-      payload.subarray(0, 1),
-      lengthOf(key.length),
-      key,
-      payload.subarray(1, end),
-    ];
-    appendFileSync(this.path, Buffer.concat([Buffer.of(selectDatabase), lengthOf(database), ...entry]));
+    this.#bytes += entries.length;
+    for (const one of added) this.#names.add(idOf(one));
   }
 
-  /** Completes the file and syncs it, because it may be the only copy. */
-  end(): void {
-    if (this.count === 0) return;
-    appendFileSync(this.path, Buffer.concat([Buffer.of(endOfFile), Buffer.alloc(checksumBytes)]), {
-      flush: true,
-    });
+  /** Flushes the file to disk, because it may be the only copy. Throws system errors. */
+  sync(): void {
+    appendFileSync(this.path, '', { flush: true });
     syncFolder(dirname(this.path));
   }
+
+  #endWith(bytes: Buffer): void {
+    if (this.count > 0) truncateSync(this.path, this.#bytes);
+    appendFileSync(this.path, bytes, { mode: 0o600 });
+  }
+}
+
+/** A DUMP payload is the type and value of an RDB entry, followed by the RDB version and a checksum. */
+function entryOf({ name, copy: { payload, expireAtMs } }: KeyCopy): Buffer[] {
+  const [type, value] = [payload.subarray(0, 1), payload.subarray(1, -DUMP_FOOTER_BYTES)];
+  return [expiryOf(expireAtMs), type, lengthOf(name.length), name, value];
 }
 
 function expiryOf(expireAtMs: number): Buffer {

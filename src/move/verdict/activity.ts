@@ -50,7 +50,8 @@ export async function askActivity(failure: Failure, context: Asking): Promise<Ac
   return {
     mayHaveRemoved: !isContinuous || mayHaveRemoved || here?.mayHaveRemoved !== false,
     hasWrites: here?.hasWrites !== false || (hasWrites && !(isImporter && isUnwritten)),
-    isSourceUnchanged: here?.hasWrites === false && isIntact(attempt.source, sourceInfo),
+    mayHaveRemovedOnSource: here?.mayHaveRemoved !== false || !isIntact(attempt.source, sourceInfo),
+    mayHaveRemovedSince: mayHaveRemoved,
     sinceFailure: mayHaveCreated && !isUnwritten ? 'writes' : deletions,
   };
 }

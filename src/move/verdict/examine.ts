@@ -1,5 +1,6 @@
 /** Takes the batches and counts of attempts from the journal, and has judge-batches.ts compare them with the present masters. */
 
+import { sumOf } from '../../core/collections.ts';
 import type { Fate } from '../../protocol/text/history.ts';
 import {
   fateOfWrites,
@@ -16,32 +17,37 @@ import { readBatches } from '../journal/batches.ts';
 import type { LeftJournal } from '../journal/folder.ts';
 import type { Journal } from '../journal/journal.ts';
 import type { Batch, Found, MoveAttempt } from '../journal/records.ts';
-import { type Evident, Gaps, withDoubts } from './doubts.ts';
-import { isKeyAbsent, judgeCount, judgeKeys, mayBeWhole, type Sighting, Survivors } from './judge-batches.ts';
+import { type CopyUse, judgeCount, judgeKeys, type Sighting, Survivors, useOfCopy } from './judge-batches.ts';
 import { KeyFates } from './key-fates.ts';
 import type { Scene } from './scene.ts';
+import { findShortSlots } from './short-slots.ts';
 
-/** The number of keys or batches that are looked up concurrently. */
-const atOnce = { keys: 2000, batches: 64 };
+/** How many keys, batches and bytes of values are looked up concurrently. */
+const atOnce = { keys: 2000, batches: 64, bytes: 2 ** 26 };
+/** The replies about a key take about this much beside its value. */
+const bytesOfReply = 16;
 
 /** Caches the survivors of each failure. A second search would mistake keys that were put back for survivors. */
-const knownSurvivors = new WeakMap<Journal, Map<string, Evident>>();
+const knownSurvivors = new WeakMap<Journal, Map<string, Survivors>>();
 
-/** Puts back the lost keys of a batch, if this run may. Returns how they stand afterwards. */
-export type Restore = (
+/** Where the copy of a key is now. "journal": it waits there for a run that may put it back. */
+export type CopyPlace = 'target' | 'file' | 'journal' | undefined;
+
+/** Does with the copies of a batch what `uses` says for each key, as far as this run may. */
+export type UseCopies = (
   sighting: Sighting,
-  fates: readonly Fate[],
+  uses: readonly (CopyUse | undefined)[],
   scene: Scene,
-) => Promise<{ readonly fates: readonly Fate[]; readonly found: readonly Found[] }>;
+) => Promise<readonly CopyPlace[]>;
 
 /**
  * Finds out which keys of the attempts were kept, lost or are in doubt. `scenes`: of attempts between the same two
- * shards, oldest first. Changes nothing, except through `restore`. Throws a TribError.
+ * shards, oldest first. Changes nothing, except through `useCopies`. Throws a TribError.
  */
 export async function examine(
   scenes: readonly Scene[],
   journal: Journal,
-  restore?: Restore,
+  useCopies: UseCopies,
 ): Promise<KeyFates> {
   const sum = new KeyFates();
   if (scenes.some(({ shown }) => shown.change.cut !== undefined)) sum.checked.add('offsets');
@@ -49,26 +55,33 @@ export async function examine(
     ({ attempt, shown }) => !keepsAllWrites(shown.change) || journal.stateOf(attempt).unclaimed.size > 0,
   );
   for (const scene of failed) await addOldCopies(sum, scene, journal);
-  const survivors: Evident[] = [];
+  const survivors: Survivors[] = [];
   for (const scene of failed) survivors.push(await survivorsOf(scene, journal));
+  const dropped = await droppedSlots(failed, journal);
   // Take the newest attempt first: a key that one attempt has left on the source has a newer copy in the next.
   for (const [at, scene] of [...failed.entries()].reverse()) {
-    const evident = survivors[at] as Evident;
-    const last = evident.proven;
+    const last = survivors[at] as Survivors;
     const isProven = (batch: Batch, fate: Fate): boolean =>
       fate === 'unknown' && last.follow(batch, batch.keys.length - 1);
     for await (const seen of sightings(scene.attempt, scene, journal, isProven)) {
-      const sighting = withDoubts(seen, evident);
+      const { batch, found } = seen;
+      const sighting = { ...seen, isDropped: dropped.has(batch.slot) };
       const fates = judgeKeys(sighting, last);
       sum.examined += fates.length;
       sum.hasSignOfLoss ||= fates.some(
-        (fate, index) => fate !== 'kept' && (seen.fate === 'lost' || seen.found[index] !== 'present'),
+        (fate, index) => fate !== 'kept' && (seen.fate === 'lost' || found[index] !== 'present'),
       );
-      const after = scene.attempt.engine === 'durable' ? await restore?.(sighting, fates, scene) : undefined;
-      addKeys(sum, { ...sighting, found: after?.found ?? sighting.found }, after?.fates ?? fates, scene);
+      const uses = fates.map((fate, index) =>
+        fate === 'kept' || batch.keys[index]?.copy === undefined
+          ? undefined
+          : useOfCopy(found[index] as Found, fate, sighting),
+      );
+      const places = uses.some(Boolean) ? await useCopies(sighting, uses, scene) : [];
+      addKeys(sum, sighting, { fates, uses, places }, scene);
     }
   }
   for (const scene of scenes) await addCounts(sum, scene, journal);
+  await addShortSlots(sum, failed, journal);
   return sum;
 }
 
@@ -89,27 +102,36 @@ async function addOldCopies(sum: KeyFates, scene: Scene, journal: Journal): Prom
 }
 
 /** Finds the last keys that have survived the failure, across all attempts that went to the same target process. */
-async function survivorsOf(scene: Scene, journal: Journal): Promise<Evident> {
+async function survivorsOf(scene: Scene, journal: Journal): Promise<Survivors> {
   const { runId } = scene.attempt.target;
   const failure = `${runId} ${replicationIdOf(scene.shown.targetInfo)}`;
-  const byFailure = knownSurvivors.get(journal) ?? new Map<string, Evident>();
+  const byFailure = knownSurvivors.get(journal) ?? new Map<string, Survivors>();
   knownSurvivors.set(journal, byFailure);
   const known = byFailure.get(failure);
   if (known !== undefined) return known;
-  const survivors = { proven: new Survivors(), apparent: new Survivors(), gaps: new Gaps() };
+  const survivors = new Survivors();
   // If only a claim was lost, survivors prove nothing: that deletes whole slots, whenever their keys arrived.
   const attempts = keepsAllWrites(scene.shown.change)
     ? []
     : journal.attempts.filter(({ target }) => isSameRun(target, scene.attempt.target));
   for (const attempt of attempts)
-    for await (const sighting of sightings(attempt, scene, journal, (_, fate) => fate === 'lost')) {
-      if (scene.isAway(sighting.batch.slot)) continue;
-      survivors.proven.add(sighting);
-      survivors.gaps.add(sighting);
-      survivors.apparent.add({ ...sighting, mayHaveOldCopies: false });
-    }
+    for await (const sighting of sightings(attempt, scene, journal, (_, fate) => fate === 'lost'))
+      if (!scene.isAway(sighting.batch.slot)) survivors.add(sighting);
   byFailure.set(failure, survivors);
   return survivors;
+}
+
+/**
+ * Finds the slots whose keys a running target has deleted, as a master does when it loses a slot to a stale claim. One
+ * unchanged key shows that it has not.
+ */
+async function droppedSlots(scenes: readonly Scene[], journal: Journal): Promise<Set<number>> {
+  const running = scenes.filter(({ attempt, shown }) => isIntact(attempt.target, shown.targetInfo));
+  const dropped = new Set(running.flatMap(({ attempt }) => [...journal.stateOf(attempt).unclaimed]));
+  for (const scene of running)
+    for await (const { batch, found } of sightings(scene.attempt, scene, journal, () => false))
+      if (found.includes('same') || batch.keys[0]?.copy === undefined) dropped.delete(batch.slot);
+  return dropped;
 }
 
 /** Looks up the batches of the attempt that the readings do not show as kept. */
@@ -121,22 +143,25 @@ async function* sightings(
 ): AsyncGenerator<Sighting> {
   if (attempt.engine === 'atomic') return;
   const { position } = journal.stateOf(attempt);
-  let [waiting, keys]: [{ batch: Batch; fate: Fate }[], number] = [[], 0];
+  let [waiting, keys, bytes]: [{ batch: Batch; fate: Fate }[], number, number] = [[], 0, 0];
+  const maxBytes = Math.min(atOnce.bytes, scene.shown.maxReplyBytes);
   const isReloaded = scene.masters.target.id === attempt.target.id;
   const mayHaveOldCopies = scene.mayHaveOldCopies(attempt);
   const mayBeRefilled = transfersOf(scene.shown.targetInfo ?? new Map()).received > 0;
+  const isWatched = journal.isWatched(attempt);
+  // Without copies the keys are reported as lost, and the advice to restore them has the caveat.
+  const mayHaveSavedEmpty =
+    attempt.engine === 'durable' &&
+    scene.shown.change.is === 'restarted empty' &&
+    (scene.shown.maySave || !isWatched);
   const lookUp = async (): Promise<Sighting[]> => {
     const found = await Promise.all(waiting.map(({ batch }) => find(batch, scene, journal.seenOf(attempt))));
     const activity = await scene.activity();
     return waiting.map(({ batch, fate }, index) => ({
       ...{ batch, fate, activity, isReloaded, mayHaveOldCopies, mayBeRefilled, found: found[index] ?? [] },
+      ...{ isWatched, mayHaveSavedEmpty },
       isServed: scene.isServed(batch.slot),
-      isElectedAgain:
-        isReloaded &&
-        scene.shown.change.cut !== undefined &&
-        isSameRun(attempt.target, scene.shown.targetInfo),
-      mayBeWhole: (isReloaded || !journal.isOwn(attempt)) && mayBeWhole(batch, scene.shown.change),
-      mayHaveSavedEmpty: scene.shown.change.is === 'restarted empty' && !journal.isOwn(attempt),
+      isOutOfHand: journal.isFinishedElsewhere(attempt) || scene.mayHaveLeft(batch),
       isOfFailedRun: !isReloaded || isSameRun(attempt.target, batch.to),
     }));
   };
@@ -144,11 +169,15 @@ async function* sightings(
     const fate = fateOf(batch, attempt, scene, journal);
     if (fate === 'kept' || batch.position < position || batch.keys.length === 0 || skips(batch, fate))
       continue;
+    const ownBytes = sumOf(batch.keys, ({ copy }) => (copy?.payload.length ?? 0) + bytesOfReply);
+    const isFull = keys >= atOnce.keys || waiting.length >= atOnce.batches || bytes + ownBytes > maxBytes;
+    if (isFull && waiting.length > 0) {
+      yield* await lookUp();
+      [waiting, keys, bytes] = [[], 0, 0];
+    }
     waiting.push({ batch, fate });
     keys += batch.keys.length;
-    if (keys < atOnce.keys && waiting.length < atOnce.batches) continue;
-    yield* await lookUp();
-    [waiting, keys] = [[], 0];
+    bytes += ownBytes;
   }
   if (waiting.length > 0) yield* await lookUp();
 }
@@ -192,41 +221,39 @@ function fateOf(
   return fate === 'kept' && deletes && journal.stateOf(attempt).unclaimed.has(batch.slot) ? 'unknown' : fate;
 }
 
-function addKeys(sum: KeyFates, sighting: Sighting, fates: readonly Fate[], scene: Scene): void {
+/** By key of a batch. */
+interface Judged {
+  readonly fates: readonly Fate[];
+  readonly uses: readonly (CopyUse | undefined)[];
+  readonly places: readonly CopyPlace[];
+}
+
+function addKeys(sum: KeyFates, sighting: Sighting, { fates, uses, places }: Judged, scene: Scene): void {
   const { batch, found, activity } = sighting;
   sum.checked.add('names');
   for (const [index, { name, copy }] of batch.keys.entries()) {
-    const fate = fates[index] ?? 'unknown';
-    if (fate === 'kept') continue;
-    const isGone = fate === 'lost' || isKeyAbsent(found[index]);
-    sum.add(fate, batch.slot, Number(isGone), nameOfKey({ db: batch.database, key: name.latin1Slice() }));
+    const [fate = 'unknown', use, place] = [fates[index], uses[index], places[index]];
+    if (fate === 'kept' || (place === 'target' && use === 'put back')) continue;
+    const shownName = nameOfKey({ db: batch.database, key: name.latin1Slice() });
+    if (place === 'target') {
+      sum.add('unknown', batch.slot, 0, shownName);
+      sum.unproven++;
+      continue;
+    }
+    const isGone = fate === 'lost' || found[index] === 'absent';
+    sum.add(fate, batch.slot, Number(isGone), shownName);
     // The number of missing keys is approximate: a client may have deleted this one right before its MIGRATE.
     if (copy === undefined && activity.hasWrites && activity.mayHaveRemoved) sum.isExact = false;
     sum.mayHaveOldCopies ||= sighting.mayHaveOldCopies === true;
     sum.hasUnseen ||= found[index] === 'unseen';
-    if (copy === undefined || isWithheld(batch, found[index], scene)) continue;
+    if (place === 'file' && isGone) sum.setAside++;
+    if (place !== 'journal') continue;
     const { copies } = sum;
     copies.keys++;
     copies.isExact &&= found[index] === 'absent';
-    copies.mayBeDeleted ||= mayBeDeleted(sighting, fate);
+    copies.mayBeDeleted ||= use === 'set aside';
     copies.oldestMs = Math.min(copies.oldestMs, batch.begunMs ?? scene.attempt.begunMs);
   }
-}
-
-const withheld = new Set<Found | undefined>(['present', 'elsewhere', 'overtaken', 'unconfirmed']);
-
-/** True if the copy of a key that was not kept for sure must not be put back: the key exists or is in doubt, or its slot has moved on. */
-export function isWithheld(batch: Batch, found: Found | undefined, scene: Scene): boolean {
-  return withheld.has(found) || scene.mayHaveLeft(batch);
-}
-
-/**
- * True if a client may have deleted an absent key. That holds even for a lost key, because deleting it afterwards
- * leaves no trace.
- */
-export function mayBeDeleted({ activity, isServed, mayHaveSavedEmpty }: Sighting, fate: Fate): boolean {
-  if (mayHaveSavedEmpty === true) return true;
-  return fate === 'unknown' || (isServed && activity.sinceFailure !== 'nothing' && activity.mayHaveRemoved);
 }
 
 async function addCounts(sum: KeyFates, scene: Scene, journal: Journal): Promise<void> {
@@ -258,5 +285,26 @@ async function addCounts(sum: KeyFates, scene: Scene, journal: Journal): Promise
     sum.add(fate, entry.slot, missing);
     sum.examined++;
     sum.hasSignOfLoss ||= missing > 0 || ofReadings === 'lost';
+  }
+}
+
+/** Judges by their counts the slots of which the journal lacks batches. */
+async function addShortSlots(sum: KeyFates, failed: readonly Scene[], journal: Journal): Promise<void> {
+  for (const { scene, entries, isWhole } of await findShortSlots(failed, journal)) {
+    const { attempt } = scene;
+    const from = attempt.isContinued === true ? undefined : attempt.target;
+    const counts = await scene.count(entries.map(({ slot }) => slot));
+    const activity = await scene.activity();
+    for (const entry of entries) {
+      const found = (counts.get(entry.slot) ?? 0) + sum.missingIn(entry.slot);
+      const ofReadings = fateOf({ slot: entry.slot, from }, attempt, scene, journal);
+      const { fate, missing } = judgeCount(entry, ofReadings, found, activity);
+      if (fate === 'kept' || (isWhole && missing === 0)) continue;
+      sum.add(fate, entry.slot, missing);
+      sum.checked.add('counts');
+      sum.incompleteIds.add(attempt.id);
+      sum.isExact &&= !activity.hasWrites;
+      sum.hasSignOfLoss = true;
+    }
   }
 }

@@ -4,26 +4,18 @@
  * The readings around a batch place it before or beyond the cut (protocol/text/history.ts). Where they do not, its keys are looked up.
  */
 
-import { sumOf } from '../../core/collections.ts';
-import type { Fate, ShardChange } from '../../protocol/text/history.ts';
-import { isSameRun } from '../../protocol/text/history.ts';
+import type { Fate } from '../../protocol/text/history.ts';
 import type { Batch, Found, SlotRecord } from '../journal/records.ts';
-
-/** True for a batch without a closing reading whose copies fit between its opening reading and the cut. */
-export function mayBeWhole({ from, to, keys }: Batch, { cut }: ShardChange): boolean {
-  if (cut === undefined || from?.replicationId !== cut.replicationId || isSameRun(from, to)) return false;
-  return (
-    cut.offset - from.offset >= sumOf(keys, ({ name, copy }) => name.length + (copy?.payload.length ?? 0))
-  );
-}
 
 /** What clients may have done. These are flags, not counts, because only the absence of activity proves anything. */
 export interface Activity {
   /** Keys may have been deleted, expired or evicted on either shard since the attempt began. */
   readonly mayHaveRemoved: boolean;
   readonly hasWrites: boolean;
-  /** The source has neither failed nor got a write since the attempt began. */
-  readonly isSourceUnchanged?: boolean;
+  /** The same as `mayHaveRemoved`, for the source alone. */
+  readonly mayHaveRemovedOnSource: boolean;
+  /** The same for the target's shard, since its failure. Deleting a key that is absent already counts too. */
+  readonly mayHaveRemovedSince: boolean;
   /** What clients may have done since the failure, on the present master of the target's shard. */
   readonly sinceFailure: 'nothing' | 'deletions' | 'writes';
 }
@@ -39,22 +31,20 @@ export interface Sighting {
   readonly isServed: boolean;
   /** The batch went to the target process that has failed, and not to the one after its restart. */
   readonly isOfFailedRun: boolean;
-  /** The target has started without keys while no run was watching. Clients may have deleted them all before it saved. */
+  /** The target has started without keys. Clients may have deleted them all before it saved. */
   readonly mayHaveSavedEmpty?: boolean;
+  /** The target has lost its claim to the slot, and has deleted all keys in it. */
+  readonly isDropped?: boolean;
   /** The target itself has returned from its files. */
   readonly isReloaded: boolean;
   /** The target's files may be from an earlier time when it had the slot. Then a key that exists proves nothing. */
   readonly mayHaveOldCopies?: boolean;
   /** A repair may have brought keys there since, from a replica that had them. */
   readonly mayBeRefilled?: boolean;
-  /** The target has been a replica, and is the master again without a restart. After planned failovers it has lost nothing. */
-  readonly isElectedAgain?: boolean;
-  /** See `mayBeWhole`. Set only if the target can have failed long after the batch. */
-  readonly mayBeWhole?: boolean;
-}
-
-export function isKeyAbsent(found: Found | undefined): boolean {
-  return found === 'absent' || found === 'overtaken' || found === 'unconfirmed';
+  /** This run has seen the target fail, so clients have had little time to delete a lost key. */
+  readonly isWatched?: boolean;
+  /** The keys may have been in other hands: their slot has moved on, or somebody else has finished the move. */
+  readonly isOutOfHand?: boolean;
 }
 
 /** The fate of each key of a batch. */
@@ -65,17 +55,15 @@ export function judgeKeys(sighting: Sighting, survivors: Survivors): Fate[] {
   );
 }
 
-function judgeKey(
-  found: Found,
-  { batch, fate, activity, isServed, isOfFailedRun, isReloaded, mayHaveOldCopies, mayBeRefilled }: Sighting,
-): Fate {
-  const isLost = fate === 'lost' && batch.isSent;
+function judgeKey(found: Found, sighting: Sighting): Fate {
+  const { batch, fate, activity, isServed, isOfFailedRun, isReloaded, mayHaveOldCopies, mayBeRefilled } =
+    sighting;
+  const isLost = fate === 'lost' && batch.isSent && sighting.mayHaveSavedEmpty !== true;
   switch (found) {
     case 'absent':
-    case 'unconfirmed':
-      return isLost || !activity.mayHaveRemoved ? 'lost' : 'unknown';
-    case 'overtaken':
-      return 'unknown';
+      return isLost || (sighting.isDropped === true && batch.isSent) || !activity.mayHaveRemoved
+        ? 'lost'
+        : 'unknown';
     case 'unseen':
       return isLost ? 'lost' : 'unknown';
     case 'elsewhere':
@@ -93,10 +81,31 @@ function judgeKey(
 }
 
 /**
+ * What becomes of the copy of a key that was not kept for sure. "set aside": it goes into a file for `trib restore`, or
+ * is put back if no file can be written. "withhold": it goes into that file, and is never put back. "compare": the key
+ * exists, so the copy only lets the operator see what it was.
+ */
+export type CopyUse = 'put back' | 'set aside' | 'withhold' | 'compare';
+
+/**
+ * An absent key is put back only with proof that it was lost, because a client may have deleted it. A client can also
+ * delete a key after its loss, which leaves no trace, so a later run needs statistics that rule that out.
+ */
+export function useOfCopy(found: Found, fate: Fate, sighting: Sighting): CopyUse {
+  const { activity, isServed, isWatched, isOutOfHand } = sighting;
+  if (found === 'present' || found === 'elsewhere') return 'compare';
+  if (isOutOfHand === true) return 'withhold';
+  // The copy stays in the journal until a run can look the key up.
+  if (found === 'unseen') return 'put back';
+  const mayBeDeletedSince = isWatched !== true && isServed && activity.mayHaveRemovedSince;
+  return fate === 'lost' && !mayBeDeletedSince ? 'put back' : 'set aside';
+}
+
+/**
  * How many unchanged keys in a row prove their survival while clients write. A client may have created a single key
  * anew with the same value.
  */
-export const runOfKeys = 8;
+const runOfKeys = 8;
 
 /** The last keys that have survived the failure of one run of a target. All that arrived before them were kept. */
 export class Survivors {
@@ -127,7 +136,7 @@ export class Survivors {
   }
 }
 
-export function connectionOf({ attemptId, database }: Batch): string {
+function connectionOf({ attemptId, database }: Batch): string {
   return `${attemptId} ${database}`;
 }
 
@@ -139,7 +148,7 @@ export function judgeCount(
   { keys }: Pick<SlotRecord, 'keys'>,
   fate: Fate,
   found: number,
-  { mayHaveRemoved, hasWrites }: Omit<Activity, 'sinceFailure'>,
+  { mayHaveRemoved, hasWrites }: Pick<Activity, 'mayHaveRemoved' | 'hasWrites'>,
 ): { readonly fate: Fate; readonly missing: number } {
   const missing = fate === 'kept' ? 0 : Math.max(0, keys - found);
   if (missing > 0) return { fate: fate === 'lost' || !mayHaveRemoved ? 'lost' : 'unknown', missing };

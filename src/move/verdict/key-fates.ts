@@ -28,8 +28,14 @@ export class KeyFates {
   hasUnseen = false;
   /** The target's snapshot may be from before it had given these slots away. */
   mayHaveOldCopies = false;
-  /** The keys of which trib has copies, but that it has not put back. */
+  /** The keys whose copies wait in the journal to be put back. */
   readonly copies = { keys: 0, isExact: true, mayBeDeleted: false, oldestMs: Number.POSITIVE_INFINITY };
+  /** The missing keys whose copies are in a file for the operator, or are about to go there. */
+  setAside = 0;
+  /** The keys that were put back without proof of their loss, because no file could be written. */
+  unproven = 0;
+  /** The IDs of the attempts whose journal lacks batches of a slot that is lost or in doubt. */
+  readonly incompleteIds = new Set<string>();
   readonly #missing = { lost: new Map<number, number>(), unknown: new Map<number, number>() };
   readonly #names: Record<'lost' | 'unknown' | 'present', string[]> = { lost: [], unknown: [], present: [] };
 

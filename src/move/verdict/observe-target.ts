@@ -4,7 +4,7 @@ import { ifFailed } from '../../client/command.ts';
 import type { ClientPool } from '../../client/pool.ts';
 import { nodeById, type Topology } from '../../cluster/model/topology.ts';
 import { isPromotedOver, slotsTowards } from '../../cluster/outages/broken-moves.ts';
-import { joinText, type Text } from '../../core/advice.ts';
+import type { Text } from '../../core/advice.ts';
 import { filterAsync, groupBy, sumOf } from '../../core/collections.ts';
 import { masterNow, ownsSlots } from '../../plan/shards.ts';
 import { type NodeRef, refTo } from '../../plan/steps/step-kind.ts';
@@ -123,14 +123,13 @@ export async function failedAttempts(
 export async function observeTarget(
   scene: Scene,
   fates: KeyFates,
-  files: (master: NodeRef) => Text[],
+  files: readonly Text[],
   context: MoveContext,
 ): Promise<OfTarget> {
   const { attempt, masters, shown } = scene;
   const master = masters.step[masters.isGone === true ? 'source' : 'target'];
   const oldCopies = await countOldCopies(fates, scene);
-  const setAside = (oldCopies === 0 && joinText(files(master))) || undefined;
-  const failure = { attempt, change: shown.change, master, fates, oldCopies, setAside };
+  const failure = { attempt, change: shown.change, master, fates, oldCopies, files };
   const mayReturn = lacksCopies(failure) && (await mayReturnWithKeys(scene, context));
   const holder =
     lacksCopies(failure) && !mayReturn ? await promotedHolderOf(fates, scene, context) : undefined;
@@ -138,8 +137,8 @@ export async function observeTarget(
 }
 
 /** True if keys are missing of which this machine has no copy. */
-export function lacksCopies({ fates, setAside }: TargetFailure): boolean {
-  return fates.missing > 0 && fates.copies.keys === 0 && setAside === undefined;
+export function lacksCopies({ fates }: TargetFailure): boolean {
+  return fates.missing > fates.setAside && fates.copies.keys === 0;
 }
 
 export function isCutOff({ target }: MoveAttempt, { pool }: MoveContext): boolean {

@@ -13,8 +13,10 @@ import type { ShardChange } from '../../protocol/text/history.ts';
 import { changeOf, fateOfWrites, isIntact, isSameRun, readingOf } from '../../protocol/text/history.ts';
 import { hasAppendOnlyFile, type InfoFields } from '../../protocol/text/info.ts';
 import { isMaster } from '../../protocol/text/nodes.ts';
+import { maxReplyBytes, replyLimitSetting } from '../../protocol/text/request-limit.ts';
 import { crashesAtExpiry } from '../../protocol/text/server-bugs.ts';
 import { isRedirection } from '../../protocol/text/server-replies.ts';
+import { askSettings } from '../../survey/ask-settings.ts';
 import { fetchNodes } from '../../survey/cluster-nodes.ts';
 import { infoOnceLoaded } from '../../survey/once-loaded.ts';
 import { askInfo, fullInfo, transfersOf } from '../../survey/removals.ts';
@@ -41,6 +43,10 @@ interface Shown {
   readonly change: ShardChange;
   /** The present master may have copied the target after that had restarted from its files. */
   readonly isCopyOfRestarted: boolean;
+  /** The target has save points or hides them, so that it may have saved at a clean shutdown. */
+  readonly maySave: boolean;
+  /** See `maxReplyBytes`, of the target. */
+  readonly maxReplyBytes: number;
 }
 
 /**
@@ -97,7 +103,14 @@ export class Scene {
       target.id !== attempt.target.id &&
       isOfOtherStream(change, attempt) &&
       !isSameRun(attempt.target, await askFormer(attempt.target, context));
-    return new Scene(attempt, masters, { views, sourceInfo, targetInfo, change, isCopyOfRestarted }, context);
+    const hasCopies = attempt.engine === 'durable' && !isGone;
+    const settings = hasCopies ? await askSettings(target, ['save', replyLimitSetting]) : undefined;
+    const shown = {
+      ...{ views, sourceInfo, targetInfo, change, isCopyOfRestarted },
+      maySave: settings?.get('save') !== '',
+      maxReplyBytes: maxReplyBytes(settings),
+    };
+    return new Scene(attempt, masters, shown, context);
   }
 
   /**

@@ -18,11 +18,8 @@ export interface TargetFailure {
   readonly fates: KeyFates;
   /** The keys that a restarted source has of the affected slots, although it does not own them. */
   readonly oldCopies: number;
-  /**
-   * Says where the copies from the journal were set aside. It is set only if all keys in question have a copy;
-   * restoring older files would then only bring deleted keys back.
-   */
-  readonly setAside?: Text | undefined;
+  /** Describes each file with copies that was left for the operator. */
+  readonly files: readonly Text[];
 }
 
 type Cause =

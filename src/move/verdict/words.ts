@@ -28,7 +28,7 @@ function wordsOf(verdict: FailureVerdict, slots: string): Words {
 
 function ofTarget(verdict: Extract<FailureVerdict, { failure: unknown }>, slots: string): Words {
   const { failure } = verdict;
-  const { fates, change } = failure;
+  const { fates } = failure;
   const [former, master] = [nameOfRef(failure.attempt.target), nameOfRef(failure.master)];
   const lack = `${master} lacks ${counted(verdict.keys, 'moved key')} of ${slots}. They may be lost`;
   if (verdict.cause === 'keys-on-former-replica')
@@ -41,13 +41,29 @@ function ofTarget(verdict: Extract<FailureVerdict, { failure: unknown }>, slots:
       `${lack}: only the former target ${former} can still have them.`,
       say`Once ${former} has rejoined or is gone for good, this moves the keys that it still has, and names the others: ${advice`trib resume ${master}`}`,
     ];
-  const isLost = fates.of('lost') !== undefined && change.is !== 'restarted empty';
   return [
     ofKeys(verdict, slots, `the target ${former} ${describeChange(failure)}`, fates),
-    fates.copies.keys > 0
-      ? say`This machine has copies of ${counted(fates.copies.keys, 'key')}. To put them back: ${advice`trib resume ${master}`}`
-      : (failure.setAside ?? whereToLook(failure, fates.slots.ranges(), isLost)),
+    whatToDo(failure),
   ];
+}
+
+/** Older files are advised only for keys without a copy here, because restoring them can bring deleted keys back. */
+function whatToDo(failure: TargetFailure): Text {
+  const { fates, change, master, files, oldCopies } = failure;
+  if (fates.copies.keys > 0)
+    return say`This machine has copies of ${counted(fates.copies.keys, 'key')}. To put them back: ${advice`trib resume ${nameOfRef(master)}`}`;
+  const revived =
+    fates.unproven > 0 ? ['Delete those of these keys again that your application had deleted.'] : [];
+  const isCovered =
+    files.length + revived.length > 0 &&
+    fates.missing === fates.setAside &&
+    fates.incompleteIds.size + oldCopies === 0;
+  const isLost = fates.of('lost') !== undefined && change.is !== 'restarted empty';
+  return joinText([
+    ...files,
+    ...revived,
+    ...(isCovered ? [] : [whereToLook(failure, fates.slots.ranges(), isLost)]),
+  ]);
 }
 
 function describeChange({ attempt, change, master }: TargetFailure): string {
@@ -61,6 +77,8 @@ function describeChange({ attempt, change, master }: TargetFailure): string {
 function ofKeys({ is, keys }: FailureVerdict, slots: string, event: string, fates?: KeyFates): string {
   if (is === 'lost')
     return `${fates?.isExact ? '' : 'About '}${counted(keys, 'key was', 'keys were')} lost in ${slots}: ${event}.`;
+  if (keys === 0 && fates !== undefined && fates.unproven > 0)
+    return `trib cannot tell whether keys were lost or deleted in ${slots}: ${event}. It could not write their copies to a file, so it has put back ${counted(fates.unproven, 'key')}.`;
   const ofPresent = fates?.mayHaveOldCopies
     ? 'its snapshot can have older contents of them, and keys that were deleted since'
     : 'clients may have added keys, or created lost ones anew';
@@ -102,7 +120,9 @@ function ofMaster(verdict: Extract<FailureVerdict, { master: MasterInventory }>,
     : `has restarted${verdict.is === 'lost' ? ' without data' : ''}`;
   const files = `The RDB file of ${sources.map(nameOfRef).join(' and ')}, or that of a replica, may have the moved keys until its next save. `;
   return [
-    ofKeys(verdict, slots, `${name}, which had ${counted(master.keys, 'key')} before, ${what}`),
+    verdict.checked.length === 0
+      ? `trib cannot tell whether keys were lost in ${slots}: ${name} ${what}, and the journal ends before their move.`
+      : ofKeys(verdict, slots, `${name}, which had ${counted(master.keys, 'key')} before, ${what}`),
     say`${sources.length > 0 ? files : ''}A copy may still be in your backups, or on a replica of ${name} until it synchronizes again. ${restoreAdvice(master, verdict.slots, false)}`,
   ];
 }

@@ -48,7 +48,7 @@ export class Resume extends TribCommand {
   static override group = { name: 'repair', position: 2 } as const;
   static override summary = 'Finish an interrupted operation.';
   static override description =
-    'trib saves every plan on this machine before the first change and deletes it when it is done. After a crash, a lost connection or Ctrl-C, this command shows when a plan was started and what is left of it, and finishes it. After a failure during a move it says whether keys were lost, and puts back those of which it has kept copies. With HOST:PORT, only plans for that cluster count. If there are several plans, you choose one; in a script, they are listed and the exit code is 2. With HOST:PORT and --yes the latest move runs, or else the latest plan, unless one of them deletes keys. Of a finished plan that has reported a loss, it shows that report once more; the command of that plan is then no longer refused.\n\nWith --yes, a plan is refused (exit code 5) if it was started more than 24 hours ago or if other slots have changed owners since, unless it left slots half moved. "trib apply FILE" runs it anyway.\n\nIf a plan no longer fits the cluster, nothing is changed and the exit code is 5.';
+    'trib saves every plan on this machine before the first change and deletes it when it is done. After a crash, a lost connection or Ctrl-C, this command shows when a plan was started and what is left of it, and finishes it. After a failure during a move it says whether keys were lost, and puts them back from its copies. If clients may have deleted them, it writes the copies to a file for "trib restore" instead. With HOST:PORT, only plans for that cluster count. If there are several plans, you choose one; in a script, they are listed and the exit code is 2. With HOST:PORT and --yes the latest move runs, or else the latest plan, unless one of them deletes keys. Of a finished plan that has reported a loss, it shows that report once more; the command of that plan is then no longer refused.\n\nWith --yes, a plan is refused (exit code 5) if it was started more than 24 hours ago or if other slots have changed owners since, unless it left slots half moved. "trib apply FILE" runs it anyway.\n\nIf a plan no longer fits the cluster, nothing is changed and the exit code is 5.';
   static override usage = 'resume [HOST:PORT]';
   static override examples = [
     '<%= config.bin %> resume',
@@ -87,13 +87,14 @@ export class Resume extends TribCommand {
     const clustersOf = (plan: Plan) => clustersOfPlan(plan, { ...cluster, origin: undefined });
     const accessFor = async (plan: Plan): Promise<Access> =>
       hasOwnAccess(plan) ? accessOf(flags, ...(await clustersOf(plan))) : session;
+    savedPlans.requireReadable();
     const all = plansIn(savedPlans, flags.forget);
     const hasUnreadable = warnOfUnreadable(savedPlans, session);
     const found =
       seeds.length === 0 ? await besideTheirClusters(all, accessFor) : await ofCluster(all, seeds, session);
     // A plan that cannot be read may be unfinished.
     const ending = { ifExists: flags['if-exists'] && !hasUnreadable, forgets: flags.forget };
-    const endWithNothing = (error: TribError) => reportNothing(error, ending, session);
+    const endWithNothing = (error: TribError) => reportNothing(error, ending, savedPlans, session);
     if (found.length === 0) return endWithNothing(nothingFound(savedPlans, seeds.length > 0));
     if (flags.forget) {
       if (seeds.length === 0 && found.length > 1) throw severalToForget(found);
@@ -153,8 +154,10 @@ function warnOfUnreadable(savedPlans: SavedPlans, session: Session): boolean {
 function reportNothing(
   error: TribError,
   { ifExists, forgets }: { readonly ifExists: boolean; readonly forgets: boolean },
+  savedPlans: SavedPlans,
   session: Session,
 ): void {
+  if (forgets) warnOfKept(savedPlans, session);
   if (!ifExists) throw error;
   const result = { ok: true, changed: false, unchanged: true, ...(forgets && { deleted: [] }) };
   if (session.mode === 'human') session.print(error.message);
@@ -200,6 +203,7 @@ function forget(
   else if (session.mode === 'events')
     writeResult(session, 'resume', { changed: deleted.length > 0, deleted });
   else session.print(`${JSON.stringify({ ok: true, changed: deleted.length > 0, deleted })}`);
+  warnOfKept(savedPlans, session);
   for (const { plan, topology } of found) {
     const barred = topology && describeBarred(plan, topology);
     if (barred !== undefined) writeWarning(barred, session);
@@ -209,6 +213,14 @@ function forget(
     const text = `Process ${pid} on ${host} is still running trib ${operation}. Deleting a plan does not stop it: end that process.`;
     writeWarning(text, session);
   }
+}
+
+function warnOfKept(savedPlans: SavedPlans, session: Session): void {
+  for (const file of savedPlans.keptFiles())
+    writeWarning(
+      `Kept ${file}, which may have the only copies of keys. Delete it once you no longer need them.`,
+      session,
+    );
 }
 
 /** The plan to finish. `left` begins with `latest`. */

@@ -1,4 +1,4 @@
-/** Finds the size of the largest value that a server accepts in one command. Source: Redis networking.c. */
+/** Finds the size of the largest value that a server accepts in one command, or sends in a reply. Source: Redis networking.c. */
 
 export const requestLimitSettings = ['proto-max-bulk-len', 'client-query-buffer-limit'] as const;
 
@@ -16,4 +16,14 @@ export function maxPayloadBytes(settings: ReadonlyMap<string, string> | undefine
 /** The reply to an argument above proto-max-bulk-len. Above the query buffer, a server only closes the connection. */
 export function isBulkTooLong(text: string): boolean {
   return /invalid bulk length/.test(text);
+}
+
+export const replyLimitSetting = 'client-output-buffer-limit';
+/** A server counts the allocated size of its buffers, which can be a quarter above that of the replies. */
+const usableShare = 0.7;
+
+/** How many bytes of replies may wait for a normal client before the server closes its connection. Infinity if unknown. */
+export function maxReplyBytes(settings: ReadonlyMap<string, string> | undefined): number {
+  const limits = /\bnormal (\d+) (\d+)/.exec(settings?.get(replyLimitSetting) ?? '')?.slice(1) ?? [];
+  return usableShare * Math.min(...limits.map((bytes) => Number(bytes) || Number.POSITIVE_INFINITY));
 }
