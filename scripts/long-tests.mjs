@@ -19,6 +19,14 @@ const searches = {
     env: { TRIB_SEEDS: '20' },
     vitest: ['test/e2e/moves/caches.'],
   },
+  'clean-restarts': {
+    does: 'restarts the targets of 500 moves cleanly, beside a client that deletes and overwrites the moved keys',
+    args: '[RUNS [SEED [logs|packets|twice]]]',
+  },
+  'damaged-journals': {
+    does: 'cuts, removes or damages a file of the journal in 400 moves, and lets their target crash',
+    args: '[RUNS [SEED [logs|packets|twice]]]',
+  },
   clusters: {
     does: 'starts and stops 1000 clusters of trib/testing in one process, which must keep nothing of them',
     env: { TRIB_CLUSTERS: '1000' },

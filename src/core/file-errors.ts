@@ -4,10 +4,8 @@ import { messageOf } from './errors.ts';
 /** "ENOENT"; "" for an error that is not from the system. */
 export function codeOf(error: unknown): string {
   if (!(error instanceof Error && 'code' in error)) return '';
-  // `rmSync` gives a code to only a few of the system's errors.
-  if (error.code === '' && 'syscall' in error)
-    return error.message.includes('Read-only') ? 'EROFS' : 'UNKNOWN';
-  return String(error.code);
+  // `rmSync` gives a code to only a few of the system's errors, and none to a read-only file system.
+  return error.code === '' && 'syscall' in error ? 'UNKNOWN' : String(error.code);
 }
 
 const reasons: Readonly<Record<string, string>> = {

@@ -42,13 +42,23 @@ it('keeps the bytes of copies as they are, in a file and in memory', async () =>
 
 it.each([
   ['is cut short', (bytes: Buffer, at: number) => bytes.subarray(0, at)],
-  ['has other bytes', (bytes: Buffer, at: number) => bytes.fill(0, at, at + 1)],
+  [
+    'has another number in its line',
+    (bytes: Buffer) => bytes.fill('3', bytes.indexOf('"slot":2') + 7, bytes.indexOf('"slot":2') + 8),
+  ],
   ['has lost its line', (bytes: Buffer, at: number) => bytes.fill(0, at - 40, at)],
 ])('reads only the records before one that %s', async (_, damage) => {
   const file = written();
   const bytes = readFileSync(file.path);
   writeFileSync(file.path, damage(bytes, bytes.lastIndexOf(forged)));
-  expect(await read(file)).toEqual(records.slice(0, 1));
+  expect([await read(file), file.isWhole]).toEqual([records.slice(0, 1), false]);
+});
+
+it('skips a record whose copies are damaged, and reads on', async () => {
+  const file = written();
+  const bytes = readFileSync(file.path);
+  writeFileSync(file.path, bytes.fill(0, bytes.lastIndexOf(forged), bytes.lastIndexOf(forged) + 1));
+  expect([await read(file), file.isWhole]).toEqual([[records[0], records[2]], false]);
 });
 
 it('reads the copies in base64 that trib wrote up to 1.0.0', async () => {

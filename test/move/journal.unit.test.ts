@@ -25,7 +25,7 @@ it('closes an inherited journal that cannot be written, and leaves it to the nex
   const { journal, folder, path } = await afterFailedWrite();
   journal.close({ isReported: true, isPlanDone: false });
   expect(close.mock.contexts).toContainEqual(expect.objectContaining({ path }));
-  expect(readdirSync(folder.dir)).toEqual(['2.ended..own.evidence']);
+  expect(readdirSync(folder.dir)).toEqual(['2.ended..own.incomplete.evidence']);
 });
 
 it('deletes it when the move is done', async () => {

@@ -4,7 +4,17 @@
  * replaces an older one.
  */
 
-import { accessSync, constants, mkdirSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
+import {
+  accessSync,
+  constants,
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  unlinkSync,
+} from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import * as v from 'valibot';
@@ -175,6 +185,12 @@ export class SavedPlans {
     }
   }
 
+  /** The folder with the full texts of long messages, which can name keys. Undefined if it is empty. */
+  get listsDir(): string | undefined {
+    const dir = this.dir && join(this.dir, 'lists');
+    return dir && unlessSystemError(() => readdirSync(dir))?.length ? dir : undefined;
+  }
+
   /** The files with copies of keys that belong to no journal. They may be the only ones, so trib never deletes them. */
   keptFiles(): string[] {
     return this.dir === undefined ? [] : new JournalFolder(this.dir).keptFiles();
@@ -243,7 +259,7 @@ export class SavedPlans {
   /** Removes a plan at the user's request. Throws a TribError ("failed"). */
   forget(file: string): void {
     try {
-      rmSync(file, { force: true });
+      if (existsSync(file)) unlinkSync(file);
     } catch (error) {
       throw new TribError('failed', `Cannot delete ${file}: ${reasonOf(error)}.`);
     }

@@ -10,9 +10,9 @@ import type { NodeRef } from '../../plan/plan.ts';
 import type { SlotRange } from '../../protocol/slots/slot-set.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import { isSameRun } from '../../protocol/text/history.ts';
+import { AttemptNotes } from './attempt-notes.ts';
 import type { StoredBatches } from './batch-records.ts';
 import type { BatchesHeader, JournalFolder, LeftJournal } from './folder.ts';
-import { MasterNotes } from './master-notes.ts';
 import { RecordFile, RecordsInMemory } from './record-file.ts';
 import {
   attemptsIn,
@@ -25,7 +25,6 @@ import {
   type MoveAttempt,
   type SlotRecord,
 } from './records.ts';
-import type { SlotsView } from './state.ts';
 
 interface Storage {
   /** Undefined: the journal is only read. */
@@ -35,7 +34,7 @@ interface Storage {
   onFailure?(error: TribError): void;
 }
 
-export class Journal extends MasterNotes {
+export class Journal extends AttemptNotes {
   readonly folder: JournalFolder | undefined;
   readonly #storage: Storage | undefined;
   #file: RecordFile<JournalRecord> | undefined;
@@ -49,14 +48,9 @@ export class Journal extends MasterNotes {
   readonly #reviewing = new Semaphore();
 
   // What only this run knows. None of it is written to the journal.
-  readonly #restorableIds = new Set<string>();
-  readonly #watchedIds = new Set<string>();
-  readonly #finishedElsewhereIds = new Set<string>();
   /** The attempts whose file of batches stays for the operator. */
   readonly #keptIds = new Set<string>();
-  readonly #unresolved = new Map<string, readonly Damage[]>();
   readonly #formerSourceIds = new Set<string>();
-  readonly #newToTarget = new Map<string, SlotSet>();
   #hasOldCopies = false;
   #hasCopiesForResume = false;
 
@@ -69,7 +63,7 @@ export class Journal extends MasterNotes {
 
   /** The losses and doubts that have not been reported to the operator yet. */
   get damage(): readonly Damage[] {
-    return [...this.recordedDamage, ...new Set([...this.#unresolved.values()].flat())];
+    return [...this.recordedDamage, ...this.unresolvedDamage];
   }
 
   /** The masters that have restarted without a loss that trib could find. */
@@ -245,7 +239,7 @@ export class Journal extends MasterNotes {
     for (const { records, seen, isFinishedElsewhere } of left)
       for (const { id } of attemptsIn(records)) {
         this.#seen.set(id, seen);
-        if (isFinishedElsewhere === true) this.#finishedElsewhereIds.add(id);
+        if (isFinishedElsewhere === true) this.markFinishedElsewhere(id);
       }
     for (const attempt of this.allAttempts)
       if (this.folder !== undefined)
@@ -317,7 +311,7 @@ export class Journal extends MasterNotes {
   /** Replaces the record of an attempt. It keeps its slots, but not its unclaimed marks or put-back position. */
   renewAttempt(attempt: MoveAttempt): void {
     this.#add({ type: 'leg', leg: attempt });
-    this.#watchedIds.add(attempt.id);
+    this.markWatched(attempt);
   }
 
   /** Records that the target has missed or lost its claim to the slots, so that their keys get checked. */
@@ -343,15 +337,6 @@ export class Journal extends MasterNotes {
     return this.#reviewing.run(review);
   }
 
-  /** Keeps the damage for this run's report, but out of the journal, so that `trib resume` judges the attempt again. */
-  leaveToResume({ id }: MoveAttempt, damage: readonly Damage[]): void {
-    this.#unresolved.set(id, damage);
-  }
-
-  isLeftToResume({ id }: MoveAttempt): boolean {
-    return this.#unresolved.has(id);
-  }
-
   /**
    * Notes that an interruption has left copies of keys that their target has not saved. The run then counts as
    * unfinished, even if all its steps are done.
@@ -362,40 +347,6 @@ export class Journal extends MasterNotes {
 
   get hasCopiesForResume(): boolean {
     return this.#hasCopiesForResume;
-  }
-
-  /** Sets the attempts whose targets are running as recorded, so that this run will see a failure of theirs. */
-  watch(attempts: readonly MoveAttempt[]): void {
-    this.#watchedIds.clear();
-    for (const { id } of attempts) this.#watchedIds.add(id);
-  }
-
-  isWatched({ id }: MoveAttempt): boolean {
-    return this.#watchedIds.has(id);
-  }
-
-  /** True if another tool or machine has finished the move that the attempt was a part of. */
-  isFinishedElsewhere({ id }: MoveAttempt): boolean {
-    return this.#finishedElsewhereIds.has(id);
-  }
-
-  /** Lets this run put back the lost keys of an earlier run's attempt. For its own and watched attempts it always may. */
-  allowPutBack(attemptId: string): void {
-    this.#restorableIds.add(attemptId);
-  }
-
-  mayPutBack(attemptId: string): boolean {
-    return this.#restorableIds.has(attemptId) || this.#watchedIds.has(attemptId);
-  }
-
-  /** Adds slots of which the target had no key when their move began. Returns all since the source's last restart or failover. */
-  addNewToTarget({ source }: MoveAttempt, slots: readonly number[]): SlotsView {
-    const all = this.#newToTarget.getOrInsertComputed(
-      `${source.runId} ${source.replicationId}`,
-      () => new SlotSet(),
-    );
-    for (const slot of slots) all.add(slot);
-    return all;
   }
 
   /** Notes whether sources have old copies. If so, `close` keeps the journal for the run that deletes them. */
@@ -458,8 +409,8 @@ export class Journal extends MasterNotes {
 
   #begin(attempt: MoveAttempt): void {
     this.#ownIds.add(attempt.id);
-    this.#restorableIds.add(attempt.id);
-    this.#watchedIds.add(attempt.id);
+    this.allowPutBack(attempt.id);
+    this.markWatched(attempt);
     this.#add({ type: 'leg', leg: attempt });
     if (this.attemptCount > 1) return;
     this.setInventories(this.inventories);

@@ -55,15 +55,21 @@ export function judgeKeys(sighting: Sighting, survivors: Survivors): Fate[] {
   );
 }
 
+/** True if the absent keys of the batch were lost, whatever clients have done. */
+function isProvenLost({ batch, fate, activity, mayHaveSavedEmpty, isDropped }: Sighting): boolean {
+  if (!activity.mayHaveRemoved) return true;
+  // Without a reply, a key that has left its source was sent only if nothing else can have removed it there.
+  const wasSent = batch.isSent || !activity.mayHaveRemovedOnSource;
+  return wasSent && (isDropped === true || (fate === 'lost' && mayHaveSavedEmpty !== true));
+}
+
 function judgeKey(found: Found, sighting: Sighting): Fate {
   const { batch, fate, activity, isServed, isOfFailedRun, isReloaded, mayHaveOldCopies, mayBeRefilled } =
     sighting;
   const isLost = fate === 'lost' && batch.isSent && sighting.mayHaveSavedEmpty !== true;
   switch (found) {
     case 'absent':
-      return isLost || (sighting.isDropped === true && batch.isSent) || !activity.mayHaveRemoved
-        ? 'lost'
-        : 'unknown';
+      return isProvenLost(sighting) ? 'lost' : 'unknown';
     case 'unseen':
       return isLost ? 'lost' : 'unknown';
     case 'elsewhere':

@@ -34,7 +34,9 @@ export async function findShortSlots(scenes: readonly Scene[], journal: Journal)
       .namedOf(attempt)
       .filter((entry) => lacking(entry) > 0 && !scene.isAway(entry.slot));
     if (suspects.length === 0 || (isWhole && (await isExplained(scene, journal)))) continue;
-    const open = suspects.flatMap(({ slot }) => (isHalfMoved(scene.stateOf(slot)) ? slot : []));
+    const open = suspects.flatMap(({ slot }) =>
+      attempt.isReturn === true || isHalfMoved(scene.stateOf(slot)) ? slot : [],
+    );
     const unsent = await countKeysBySlot(masters.source, open);
     const entries = suspects.filter((entry) => lacking(entry) > (unsent.get(entry.slot) ?? 0));
     if (entries.length > 0) found.push({ scene, entries, isWhole });

@@ -216,6 +216,9 @@ function forget(
 }
 
 function warnOfKept(savedPlans: SavedPlans, session: Session): void {
+  const { listsDir } = savedPlans;
+  if (listsDir !== undefined && session.mode === 'human')
+    session.print(`Kept ${listsDir}, with the full texts of long messages, which can name keys.`);
   for (const file of savedPlans.keptFiles())
     writeWarning(
       `Kept ${file}, which may have the only copies of keys. Delete it once you no longer need them.`,

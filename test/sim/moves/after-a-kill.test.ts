@@ -43,7 +43,7 @@ it('It does go on if the target has kept the keys', async () => {
   expect([(await move([])).code, await target.call('DBSIZE')]).toEqual([0, 80]);
 });
 
-it('resume puts back only the keys that its plan has shown, although clients delete more meanwhile', async () => {
+it('resume puts no key back if clients delete keys after its plan was shown', async () => {
   const { target, move, run, barReplica } = await start();
   await barReplica();
   let [batches, saving]: [number, unknown] = [0, undefined];
@@ -52,20 +52,14 @@ it('resume puts back only the keys that its plan has shown, although clients del
   });
   await move(['--durable'], 7, async (trib) => trib.kill('SIGKILL')).finally(unwatch);
   await saving;
-  // After the second restart, no offset shows which batches it has kept.
-  for (let restarts = 0; restarts < 2; restarts++) {
-    await target.crash().then(() => target.boot());
-    await world().sleep(10_000);
-    await target.call('SAVE');
-  }
+  await target.crash().then(() => target.boot());
+  await world().sleep(10_000);
   // Its claim follows the approval.
   const deleting = whenSent(target, /\nSUBSCRIBE\r/, () => target.call('FLUSHALL'));
-  const { text } = await run('resume', '--yes');
+  const { code, text } = await run('resume', '--yes');
   await deleting;
-  const [planned, done] = [/put back (\d+) keys/, /Put back (\d+) keys that \S+ lacked/].map((words) =>
-    Number(words.exec(text)?.[1]),
-  );
-  expect([(planned ?? 0) > 0, done], text).toEqual([true, planned]);
+  expect([code, await target.call('DBSIZE')], text).toEqual([1, 10]);
+  expect(text).toMatch(/1\. put back (\d+) keys.*absent keys were not put back/s);
 });
 
 it('resume puts back no scattered keys that clients have deleted before a clean restart', async () => {

@@ -75,7 +75,7 @@ describe('A key that has never reached the target', () => {
       const exits = [];
       for (const command of commands) exits.push(await run(command, '--yes'));
       expect([exits[0], await successor.call('DBSIZE')]).toEqual([
-        { code: 1, text: expect.stringContaining(`${deletes} moved keys were not put back`) },
+        { code: 1, text: expect.stringContaining(`${deletes} absent keys were not put back`) },
         20 - deletes,
       ]);
     },
@@ -200,5 +200,5 @@ it('resume puts back no deleted key after a planned failover of the target and b
   for (const node of [replica, target]) await node.failover().then(() => world().sleep(12_000));
   const { code, text } = await run('resume', '--yes');
   expect([code, await target.call('DBSIZE')], text).toEqual([1, 0]);
-  expect(text).toMatch(/20 moved keys were not put back.*\.rdb/);
+  expect(text).toMatch(/20 absent keys were not put back.*\.rdb/);
 });

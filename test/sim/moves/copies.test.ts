@@ -82,18 +82,18 @@ describe('The engine of a move', () => {
     });
   });
 
-  slowIt.each(['source', 'target'] as const)(
-    'is atomic if the %s has neither a replica nor persistence',
-    async (end) => {
-      const seen = await enginesOf([], { config: { save: '' } }, (scene) => removeReplica(scene, scene[end]));
-      expect(seen).toMatchObject({ engine: 'atomic', copies: false });
-    },
-  );
+  slowIt.each([
+    ['source', 'atomic', false],
+    ['target', 'MIGRATE', true],
+  ] as const)('if the %s has neither a replica nor persistence is %s', async (end, engine, copies) => {
+    const seen = await enginesOf([], { config: { save: '' } }, (scene) => removeReplica(scene, scene[end]));
+    expect(seen).toMatchObject({ engine, copies });
+  });
 
-  slowIt('keeps copies if trib may not ask whether the target has save points', async () => {
+  slowIt('keeps copies if trib may not ask whether the source has save points', async () => {
     const seen = await enginesOf([], { config: { save: '' } }, async (scene) => {
-      await removeReplica(scene, scene.target);
-      await deny(scene.target, 'config|get');
+      await removeReplica(scene, scene.source);
+      await deny(scene.source, 'config|get');
     });
     expect(seen).toMatchObject({ engine: 'MIGRATE', copies: true });
   });
@@ -151,12 +151,19 @@ describe('The engine of a move', () => {
     ['source', 'dump'],
     ['source', 'pttl'],
     ['target', 'asking'],
-  ] as const)('is atomic if the %s denies %s, and the plan names that rule', async (end, command) => {
-    expect(await enginesOf([], {}, (scene) => deny(scene[end], command))).toMatchObject({
-      engine: 'atomic',
-      text: expect.stringMatching(new RegExp(`keeps no copies.*\\+${command}`)),
-    });
-  });
+  ] as const)(
+    'needs --no-durable if the %s denies %s, and the refusal names that rule',
+    async (end, command) => {
+      const scene = await start({ version: 'valkey-9.1' });
+      await deny(scene[end], command);
+      const line = ['--range=0-3', '--to', scene.target.address, '--yes'];
+      expect(await scene.run('reshard', ...line)).toEqual({
+        code: 4,
+        text: expect.stringMatching(new RegExp(`keeps no copies.*\\+${command}.*--no-durable`, 's')),
+      });
+      expect(await scene.run('reshard', ...line, '--no-durable')).toMatchObject({ code: 0 });
+    },
+  );
 
   slowIt.each([
     [[], true],

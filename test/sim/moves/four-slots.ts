@@ -2,15 +2,15 @@
 import { readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { onTestFinished } from 'vitest';
-import { slotTags } from '../../helpers/data/slot-tags.ts';
 import { Cluster, type Settings } from '../servers/cluster.ts';
 import type { Server } from '../servers/server.ts';
 import { startTrib } from '../world/trib.ts';
 import { type Child, currentWorld, type World } from '../world/world.ts';
+import { keyOf } from './key-of.ts';
 
 type Fault = (trib: Child) => Promise<unknown>;
 
-export const keyOf = (slot: number, index: number): string => `{${slotTags()[slot]}}${index}`;
+export { keyOf };
 
 type Options = Partial<Settings> & {
   range?: string;

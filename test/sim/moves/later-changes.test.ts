@@ -8,6 +8,7 @@ import type { Server } from '../servers/server.ts';
 import { simulated } from '../world/vitest.ts';
 import { type Child, currentWorld, type World } from '../world/world.ts';
 import { keyOf, start, startWithoutCopies } from './four-slots.ts';
+import { restoreAsPrinted } from './set-aside.ts';
 
 simulated();
 
@@ -188,13 +189,16 @@ it('Deletions on the target are not blamed on a restart of the source', async ()
   expect(await run('resume', '--yes')).toMatchObject({ code: 0 });
 });
 
-it('resume says that deleted keys can return to a target that has restarted without any', async () => {
+it('resume sets the copies aside if the target has restarted without any key', async () => {
   const { barReplica, cluster, target, move, run } = await start();
   await barReplica();
   await move(['--durable'], 8, kill);
   await target.crash().then(() => target.boot({ without: 'data' }));
   await cluster.untilQuiet();
-  expect((await run('resume', '--yes')).text).toMatch(/have deleted can be among them.*it can be back/s);
+  const { code, text } = await run('resume', '--yes');
+  expect([code, await target.call('DBSIZE')], text).toEqual([1, 10]);
+  expect(await restoreAsPrinted(text)).toMatchObject({ code: 0 });
+  expect(await target.call('DBSIZE')).toBe(80);
 });
 
 it('resume fails if slots are open whose plan is only in a file, as 0.7 has left it', async () => {

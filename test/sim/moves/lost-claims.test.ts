@@ -1,11 +1,18 @@
 /** A target loses a slot that it has taken, without a failure of its own. */
 import { expect, it } from 'vitest';
 import { until } from '../../helpers/servers/servers.ts';
+import type { Server } from '../servers/server.ts';
 import { simulated } from '../world/vitest.ts';
 import type { Child } from '../world/world.ts';
-import { keyOf, startWithoutCopies } from './four-slots.ts';
+import { keyOf, start, startWithoutCopies } from './four-slots.ts';
 
 simulated();
+
+/** A master does this when it loses a slot, and counts no command for it. */
+async function dropKeys(master: Server, slot: number): Promise<void> {
+  for (const key of (await master.call('CLUSTER', 'GETKEYSINSLOT', slot, 100)) as string[])
+    master.parts.databases[0]?.delete(key);
+}
 
 /** As when a claim arrives whose sender then turns out to be a replica. */
 async function loseClaim(flags: string[], fault?: (trib: Child) => unknown) {
@@ -16,7 +23,7 @@ async function loseClaim(flags: string[], fault?: (trib: Child) => unknown) {
     const hasMoved = () => cluster.all.every(({ core }) => core.state.owner(0)?.id === target.id);
     await until(hasMoved, 'the first slot');
     fault?.(trib);
-    await target.call('DEL', ...((await target.call('CLUSTER', 'GETKEYSINSLOT', 0, 100)) as string[]));
+    await dropKeys(target, 0);
     for (const node of new Set([target, ...cluster.all])) await node.call('CLUSTER', 'DELSLOTS', 0);
   });
   return { ...scene, ...exit };
@@ -43,4 +50,19 @@ it('With --durable, the advised commands put them back', async () => {
   expect(text).toContain('This machine has copies');
   const exits = [await run('fix', '--yes'), await run('resume', '--yes')];
   expect(await cluster.ownersOf(0)[0]?.call('CLUSTER', 'COUNTKEYSINSLOT', 0), JSON.stringify(exits)).toBe(20);
+});
+
+it.each([
+  ['puts back the keys of a slot that its target has dropped', true, [0, 20]],
+  ['puts back no deleted key if its target has lost only the claim', false, [1, 19]],
+])('Beside clients that delete, the run %s', async (_, drops, expected) => {
+  const { source, target, move } = await start({ range: '0-499' });
+  await source.send(Array.from({ length: 496 }, (_, at) => ['SET', keyOf(at + 4, 0), 1]));
+  const { code, text } = await move([], 1, async () => {
+    await until(() => source.core.state.owner(1)?.id === target.id, 'the slot');
+    await target.call('DEL', keyOf(1, drops ? 1001 : 1));
+    if (drops) await dropKeys(target, 1);
+    await target.call('CLUSTER', 'DELSLOTS', 1);
+  });
+  expect([code, await target.call('CLUSTER', 'COUNTKEYSINSLOT', 1)], text).toEqual(expected);
 });

@@ -36,7 +36,7 @@ describe('The save at the end', () => {
 
   it.each([
     ['yes', 1, 'refuses all writes now (MISCONF)'],
-    ['no', 0, 'has not saved the moved keys: BGSAVE failed'],
+    ['no', 1, 'has not saved the moved keys: BGSAVE failed'],
   ])('fails with stop-writes-on-bgsave-error %s', async (value, exitCode, said) => {
     const { target, move } = await start();
     await target.call('CONFIG', 'SET', 'stop-writes-on-bgsave-error', value);

@@ -26,9 +26,8 @@ const longestWaitMs = 40_000;
 const clusterCronMs = 100;
 /** The plan begins with the announcement of the job. */
 const begin = /\nSETNAME\r/;
-const unconfirmedFile = /(?<=Their copies are in )\S+\.rdb/g;
+const setAsideFile = /(?<=their copies are in )\S+\.rdb/g;
 const promoteByHand = /Promote \S+: `trib fix \S+ --fix-with-unreachable-masters`/;
-const putBackKeys = /that trib has put back.*\n(?:.* - .*\n)+/;
 
 /** Returns what trib has done wrong; undefined if the move has ended before the moment. The name is the seed. */
 export function tryCase(given: Case, options?: WorldOptions): Promise<string[] | undefined> {
@@ -68,6 +67,8 @@ class SmallMove {
   readonly #targetIds: readonly string[];
   #failure: Failure | undefined;
   #isTargetDownAtExit = false;
+  /** The requests with which trib has put keys back. */
+  readonly #putBack: string[] = [];
 
   constructor(stage: Stage, given: Case) {
     const { all } = stage.cluster;
@@ -82,6 +83,10 @@ class SmallMove {
 
   async run(): Promise<string[] | undefined> {
     const { world, cluster, application } = this.#stage;
+    world.network.watch((to, packet) => {
+      if (to.peer?.owner !== to.owner && packet.includes('\nRESTORE-ASKING\r'))
+        this.#putBack.push(packet.latin1Slice());
+    });
     const move = await this.#move();
     if (move === undefined) return undefined;
     const exits = [move];
@@ -107,11 +112,11 @@ class SmallMove {
     if (illness !== undefined) return [`not recovered: ${illness}`];
     if (this.#failure !== undefined) application.excuse(this.#failure.hasLost);
     const text = exits.map(({ stdout, stderr }) => stdout + stderr).join('');
-    // Beside clients, the copies of the batch in flight can be out of date. They must be in the file that trib names.
+    // The copy of a key whose loss no server proves must be in the file that trib names. An idle promoted replica proves all.
+    const isProven =
+      !this.#has('writes') && this.#failure?.promotion !== undefined && this.#case.way === 'stays dead';
     const isLeftInFile = (key: string): boolean =>
-      move.code === null &&
-      this.#has('writes') &&
-      [...text.matchAll(unconfirmedFile)].some(([file]) => readFileSync(file).includes(key));
+      !isProven && [...text.matchAll(setAsideFile)].some(([file]) => readFileSync(file).includes(key));
     const isUnavoidable = (key: string): boolean =>
       // Copies do not help if they are gone, or if a client has created the key anew before they were put back.
       (this.#has('no copies') ||
@@ -125,7 +130,8 @@ class SmallMove {
       hasJournal &&
       this.#failure?.node === this.#target &&
       (this.#failure.hasKeptDeletion(harm) ||
-        (harm.deletion?.node === this.#source && putBackKeys.exec(text)?.[0].includes(harm.key) === true));
+        (harm.deletion?.node === this.#source &&
+          this.#putBack.some((request) => request.includes(`\n${harm.key}\r`))));
     const replaced = application.replacedSince(this.#failure?.timeMs ?? world.scheduler.timeMs);
     const harms = await application.findHarm();
     return [

@@ -83,10 +83,10 @@ describe('A save that stops', () => {
   const forEver = 2000 * 80 * 1000;
 
   it.each<[string, number, boolean, RegExp?]>([
-    ['gets a warning at the end of a move', forEver, true],
+    ['fails a move at its end', forEver, true],
     ['is not one that takes two minutes', 2 * minutes, false],
     ['is not one that shows no progress for nine minutes', 9 * minutes, false, /^current_save_keys.*\r\n/gm],
-  ])('%s', async (_, saveMs, warns, hidden = undefined) => {
+  ])('%s', async (_, saveMs, fails, hidden = undefined) => {
     const { target, run } = await startLarge();
     if (hidden) editInfo(target, (text) => text.replace(hidden, ''));
     await target.call('CONFIG', 'SET', 'save', '3600 1');
@@ -96,7 +96,7 @@ describe('A save that stops', () => {
     expect(
       [code, text.includes('may not have saved the moved keys: its save has shown no progress')],
       text,
-    ).toEqual([0, warns]);
+    ).toEqual([Number(fails), fails]);
   });
 
   it.each([

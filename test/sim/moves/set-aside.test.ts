@@ -1,0 +1,182 @@
+/** What becomes of the copies of absent keys, and of the files of a run that has no further use for them. */
+import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { RecordFile } from '../../../src/move/journal/record-file.ts';
+import { startTrib } from '../world/trib.ts';
+import { simulated } from '../world/vitest.ts';
+import type { Child } from '../world/world.ts';
+import { world } from './faults.ts';
+import { keyOf, start } from './four-slots.ts';
+import { printedRestore, restoreAsPrinted } from './set-aside.ts';
+
+simulated();
+
+type Scene = Awaited<ReturnType<typeof start>>;
+
+const kill = async (trib: Child) => trib.kill('SIGKILL');
+const filesIn = ({ stateDir }: Scene, folder = 'moves'): string[] =>
+  existsSync(join(stateDir, folder)) ? readdirSync(join(stateDir, folder)) : [];
+
+/** With a replica, the snapshot shows its offset, which proves that all moved keys are lost. */
+async function crashTarget({ target, barReplica }: Scene): Promise<void> {
+  await barReplica();
+  await target.crash().then(() => target.boot());
+}
+
+describe('A key that is proven lost', () => {
+  it('is put back by the run that saw it, which says what that has cost and lists no name', async () => {
+    const scene = await start();
+    const { code, text } = await scene.move([], 8, () => crashTarget(scene));
+    expect([code, await scene.target.call('DBSIZE'), readdirSync(scene.stateDir)], text).toEqual([0, 80, []]);
+    expect(text).toMatch(
+      /Data: No key lost\..* Later writes to the \d+ keys that trib has put back are lost/,
+    );
+    expect(text).not.toMatch(/No sign of a loss|\{/);
+  });
+
+  it('is put back by a resume that sees the failure itself', async () => {
+    const scene = await start();
+    await scene.move([], 3, kill);
+    await world().sleep(1000);
+    await scene.third.call('DEL', keyOf(16_000, 0));
+    const child = startTrib(world(), ['resume', scene.third.address, '--yes']);
+    while (Number(await scene.target.call('DBSIZE')) < 60) await world().sleep(10);
+    await crashTarget(scene);
+    await scene.target.send([['DEL', keyOf(6000, 0)]]);
+    const { code, stdout, stderr } = await child.exited;
+    expect([code, await scene.target.call('DBSIZE')], stdout + stderr).toEqual([0, 80]);
+  });
+
+  it.each([
+    ['is put back by a later resume if clients have only added keys', ['SET', keyOf(6000, 0), 1], [0, 81]],
+    [
+      'is set aside if a client has deleted a key since, even an absent one',
+      ['DEL', keyOf(6000, 0)],
+      [1, 20],
+    ],
+  ])('%s', async (_, command, expected) => {
+    const scene = await start();
+    await scene.move([], 6, kill);
+    await world().sleep(100);
+    await crashTarget(scene);
+    await scene.cluster.untilQuiet();
+    await scene.target.send([command]);
+    const { code, text } = await scene.run('resume', '--yes');
+    expect([code, await scene.target.call('DBSIZE')], text).toEqual(expected);
+  });
+});
+
+describe('A key whose loss no server proves', () => {
+  it('goes into a file that the printed command restores, and that resume --forget names', async () => {
+    const scene = await start({ count: 3 });
+    const { code, text } = await scene.move([], 5, () => crashTarget(scene));
+    expect([code, filesIn(scene)], text).toEqual([1, [expect.stringMatching(/^not-put-back-.*\.rdb$/)]]);
+    expect(await restoreAsPrinted(text)).toMatchObject({ code: 0 });
+    expect(await scene.target.call('DBSIZE')).toBe(80);
+    expect((await scene.run('resume', '--forget')).text).toContain(`Kept ${printedRestore.exec(text)?.[1]}`);
+  });
+
+  it('is put back if no file can be written, and the run fails', async () => {
+    const scene = await start({ count: 3 });
+    mkdirSync(join(scene.stateDir, '..'), { recursive: true });
+    writeFileSync(scene.stateDir, 'in the way');
+    const { code, text } = await scene.move([], 5, () => crashTarget(scene));
+    expect([code, await scene.target.call('DBSIZE')], text).toEqual([1, 80]);
+    expect(text).toMatch(/it can be back.*could not write their copies to a file/s);
+  });
+});
+
+describe('A move that another machine has finished', () => {
+  async function finishElsewhere() {
+    const scene = await start({ count: 3 });
+    await scene.move([], 3, kill);
+    await world().sleep(1000);
+    const line = ['reshard', scene.third.address, '--range=0-3', '--to', scene.target.address, '--yes'];
+    const env = { XDG_STATE_HOME: join(world().dir, 'colleague') };
+    expect(await startTrib(world(), line, { env }).exited).toMatchObject({ code: 0 });
+    const moveOthers = () => scene.run('reshard', '--range=9', '--to', scene.third.address, '--yes');
+    return { ...scene, moveOthers };
+  }
+
+  it('is not mentioned by check, and the next move deletes its copies', async () => {
+    const scene = await finishElsewhere();
+    expect(await scene.run('check')).toEqual({ code: 0, text: expect.not.stringContaining('resume') });
+    expect(await scene.moveOthers()).toEqual({ code: 0, text: expect.not.stringContaining('WARNING') });
+    expect(filesIn(scene)).toEqual([]);
+  });
+
+  it.each(['resume', 'another move'])(
+    'gets no key back from %s, which sets absent ones aside',
+    async (next) => {
+      const scene = await finishElsewhere();
+      await scene.target.call('FLUSHALL');
+      await scene.target.shutDown().then(() => scene.target.boot());
+      await scene.cluster.untilQuiet();
+      const { code, text } = await (next === 'resume' ? scene.run('resume', '--yes') : scene.moveOthers());
+      expect([code, await scene.target.call('DBSIZE')], text).toEqual([next === 'resume' ? 1 : 0, 0]);
+      expect([text, filesIn(scene)]).toEqual([
+        expect.stringMatching(printedRestore),
+        [expect.stringMatching(/\.rdb$/)],
+      ]);
+    },
+  );
+});
+
+describe('An incomplete journal', () => {
+  it('keeps its damaged file, whose other copies are put back', async () => {
+    const scene = await start();
+    await scene.move([], 6, kill);
+    await world().sleep(100);
+    const file = join(scene.stateDir, 'moves', filesIn(scene).find((name) => name.endsWith('.copies')) ?? '');
+    const bytes = readFileSync(file);
+    const at = bytes.indexOf(keyOf(1, 1));
+    writeFileSync(file, bytes.fill(0, at, at + 1));
+    await crashTarget(scene);
+    const { code, text } = await scene.run('resume', '--yes');
+    expect([code, await scene.target.call('DBSIZE')], text).toEqual([1, 70]);
+    expect(readFileSync(/kept as (\S+)\./.exec(text)?.[1] ?? '')).toEqual(bytes);
+  });
+
+  it('raises no alarm if no target has failed', async () => {
+    const scene = await start();
+    await scene.move([], 6, kill);
+    for (const name of filesIn(scene))
+      if (name.endsWith('.copies')) rmSync(join(scene.stateDir, 'moves', name));
+    await world().sleep(100);
+    expect([(await scene.run('resume', '--yes')).code, filesIn(scene)]).toEqual([0, []]);
+  });
+
+  it('is known as such after a full disk, also for a target that it does not have yet', async () => {
+    const scene = await start();
+    const { source, target, third, cluster } = scene;
+    for (let index = 0; index < 80; index++)
+      await source.call('SET', keyOf(5457 + (index % 4), index), index);
+    await cluster.save();
+    const { append } = RecordFile.prototype;
+    const full = vi.spyOn(RecordFile.prototype, 'append').mockImplementation(function (
+      this: RecordFile<object>,
+      ...record
+    ) {
+      if (filesIn(scene).some((name) => name.endsWith('.copies')))
+        throw Object.assign(new Error('no space left'), { code: 'ENOSPC', errno: -28, syscall: 'write' });
+      append.call(this, ...record);
+    });
+    onTestFinished(() => full.mockRestore());
+    await scene.disturb(['drain', source.address], 14, kill);
+    full.mockRestore();
+    await world().sleep(100);
+    const isRecorded = (id: string) =>
+      filesIn(scene).some((name) =>
+        readFileSync(join(scene.stateDir, 'moves', name), 'utf8').includes(`"target":{"id":"${id}"`),
+      );
+    const later = isRecorded(target.id) ? third : target;
+    await cluster.replicasOf(later)[0]?.call('CONFIG', 'SET', 'cluster-replica-no-failover', 'yes');
+    await later.crash().then(() => later.boot());
+    await cluster.untilQuiet();
+    expect(await scene.run('resume', '--yes')).toEqual({
+      code: 1,
+      text: expect.stringContaining('the journal ends before their move'),
+    });
+  });
+});
