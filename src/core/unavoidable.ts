@@ -8,10 +8,10 @@ import type { Text } from './advice.ts';
 
 export const unavoidableRisks = {
   'unsaved-target':
-    'If trib may not run BGSAVE on a target, the moved keys are only in its memory until its next snapshot.',
+    'If trib may not run BGSAVE on a target with a replica, or may not read its save points, the moved keys are on no disk until its next snapshot.',
   'no-room':
     'If there is no room for the copy of a key, that key is unprotected until its target has saved it.',
-  'returning-keys': 'After a failure, a key that was deleted can return.',
+  'returning-keys': 'A failure can lose a deletion, so that the key returns.',
   'expiry-crash': 'Redis 7.0.0 to 7.0.4 can crash if a client reads an expired key while its slot moves.',
   'evicting-cache': 'A cache that was already evicting keys goes on evicting them.',
   'kept-file': 'A removed node keeps the keys in a file that is shared, or that it refuses to write.',

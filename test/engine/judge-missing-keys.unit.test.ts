@@ -4,6 +4,7 @@ import { seededRandom } from '../../src/core/random.ts';
 import { chanceOf, noShare } from '../../src/core/shares.ts';
 import {
   judgeKeys,
+  judgeLastingKeys,
   type Observations,
   type TargetSample,
 } from '../../src/engine/account/judge-missing-keys.ts';
@@ -14,7 +15,7 @@ const busy = { counted: 50_000, isBound: false };
 
 const verdictOn = (...given: Parameters<typeof judged>): string => judged(...given).is;
 
-function judged(changes: Partial<Observations>, sample: Partial<TargetSample> = {}) {
+function judged(changes: Partial<Observations>, sample: Partial<TargetSample> = {}, judge = judgeKeys) {
   const samples = [
     {
       name: 'B',
@@ -28,7 +29,7 @@ function judged(changes: Partial<Observations>, sample: Partial<TargetSample> = 
     },
   ];
   const counts = { sent: 20_000, found: 20_000, shortfall: 0, missing: 0, emptied: 0, volatile: 0 };
-  return judgeKeys({
+  return judge({
     ...counts,
     samples,
     removals: { counted: 0, isBound: true },
@@ -181,4 +182,13 @@ describe('the keys that clients can have removed', () => {
   it('are unknown after the statistics were reset', () => {
     expect(removalsBetween(before, info({ info: 9, lpop: 2 }), [])).toEqual(unknownRemovals);
   });
+});
+
+it('Beside an evicting source, deletions on the target explain missing keys without an expiry', () => {
+  const lasting = (observed: Observations) => judgeLastingKeys(observed, false);
+  const vanished = { missing: 300, removals: busy };
+  const verdicts = [busy, { counted: 0, isBound: true }].map(
+    (sinceAcknowledged) => judged({ ...vanished, sinceAcknowledged }, { later: of(300) }, lasting).is,
+  );
+  expect(verdicts).toEqual(['complete', 'vanishing']);
 });

@@ -117,8 +117,10 @@ describe('A stream on Redis 8.8', needs('redis-8.8'), () => {
       ['XTRIM', name, 'MINID', '100-0'],
     ]);
     expect(await runToEnd(scene.begin({}, { engine: 'atomic' }))).toMatchObject({ code: 5 });
-    const { code, text } = await runToEnd(scene.begin());
+    const { code, text, account } = await runToEnd(scene.begin());
     expect([code, text]).toEqual([1, expect.stringMatching(/cannot read.*jobs0.*xtrim \S+ minid 101-0/s)]);
+    // The other keys of its batch have moved.
+    expect(account?.sent).toBe(await scene.target.call('DBSIZE'));
     await scene.source.call('XTRIM', key, 'MINID', '101-0');
     expect(await runToEnd(scene.begin({}, {}, 'fix'))).toMatchObject({ code: 0 });
     expect(await scene.target.call('XLEN', key)).toBe(50);
@@ -241,3 +243,52 @@ it('A queue that works off its backlog during a move raises no doubt', needs('re
   expect([code, account?.doubt], text).toEqual([0, undefined]);
   expect(account?.found).toBeLessThan(2900);
 });
+
+describe('A limit on the replies to normal clients', needs('redis-7.2'), () => {
+  async function limited() {
+    const scene = await start({ engine: 'redis-7.2' });
+    await protect(scene);
+    const small = Array.from({ length: 100 }, (_, index) => scene.keyOf(index, 'small'));
+    await scene.add(small.map((key) => [key, randomBytes(10_000).toString('hex')]));
+    await scene.add([[scene.keyOf(0, 'large'), randomBytes(150_000).toString('hex')]]);
+    for (const node of [scene.source, scene.target])
+      await node.call('CONFIG', 'SET', 'client-output-buffer-limit', 'normal 128kb 0 0');
+    return scene;
+  }
+
+  it('is kept by each batch of copies, and a larger key moves without its copy', async () => {
+    const scene = await limited();
+    const { code, text } = await runToEnd(scene.begin({ journalDir: tempDir() }));
+    expect([code, text.match(/no room for a copy of the key "(.*?)"/g)], text).toEqual([
+      0,
+      [expect.stringContaining(scene.keyOf(0, 'large'))],
+    ]);
+    expect(await infoOf(scene.source, 'client_output_buffer_limit_disconnections')).toBe(0);
+  });
+
+  it('ends the move with the true cause if trib may not read that setting', async () => {
+    const scene = await limited();
+    for (const node of [scene.source, scene.target]) await node.call('ACL', 'SETUSER', 'default', '-config');
+    const { code, text } = await runToEnd(scene.begin({ journalDir: tempDir() }));
+    expect([code, text]).toEqual([1, expect.stringContaining('answers PING, but has closed the connection')]);
+    const closed = await infoOf(scene.source, 'client_output_buffer_limit_disconnections');
+    expect(closed).toBeLessThan(20);
+  });
+});
+
+it(
+  'The copy of a key near the largest movable size is read from the target',
+  needs('redis-7.2'),
+  async () => {
+    const scene = await start({ engine: 'redis-7.2' });
+    await protect(scene);
+    // With this timeout, a key may have 32 MB.
+    await scene.source.call('CONFIG', 'SET', 'cluster-node-timeout', 2000);
+    await scene.source.call('SET', scene.keyOf(0, 'large'), Buffer.alloc(25e6));
+    const { code, text } = await runToEnd(scene.begin({ journalDir: tempDir() }));
+    const dumps = String(await scene.target.call('INFO', 'commandstats')).match(
+      /cmdstat_dump:calls=(\d+)/,
+    )?.[1];
+    expect([code, dumps], text).toEqual([0, '1']);
+  },
+);

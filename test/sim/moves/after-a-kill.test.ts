@@ -58,7 +58,7 @@ it('resume puts no key back if clients delete keys after its plan was shown', as
   const deleting = whenSent(target, /\nSUBSCRIBE\r/, () => target.call('FLUSHALL'));
   const { code, text } = await run('resume', '--yes');
   await deleting;
-  expect([code, await target.call('DBSIZE')], text).toEqual([1, 10]);
+  expect([code, await target.call('DBSIZE')], text).toEqual([1, 20]);
   expect(text).toMatch(/1\. put back (\d+) keys.*absent keys were not put back/s);
 });
 

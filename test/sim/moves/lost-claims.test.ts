@@ -2,9 +2,11 @@
 import { expect, it } from 'vitest';
 import { until } from '../../helpers/servers/servers.ts';
 import type { Server } from '../servers/server.ts';
+import type { SimSocket } from '../world/socket.ts';
 import { simulated } from '../world/vitest.ts';
 import type { Child } from '../world/world.ts';
 import { keyOf, start, startWithoutCopies } from './four-slots.ts';
+import { strike, when } from './strikes.ts';
 
 simulated();
 
@@ -56,13 +58,19 @@ it.each([
   ['puts back the keys of a slot that its target has dropped', true, [0, 20]],
   ['puts back no deleted key if its target has lost only the claim', false, [1, 19]],
 ])('Beside clients that delete, the run %s', async (_, drops, expected) => {
-  const { source, target, move } = await start({ range: '0-499' });
-  await source.send(Array.from({ length: 496 }, (_, at) => ['SET', keyOf(at + 4, 0), 1]));
-  const { code, text } = await move([], 1, async () => {
-    await until(() => source.core.state.owner(1)?.id === target.id, 'the slot');
-    await target.call('DEL', keyOf(1, drops ? 1001 : 1));
-    if (drops) await dropKeys(target, 1);
-    await target.call('CLUSTER', 'DELSLOTS', 1);
+  // The empty slot moves last.
+  const { target, move } = await start({ range: '0-4' });
+  const isLast = (to: SimSocket, packet: Buffer) =>
+    to.localPort === target.port && packet.includes('\n4\r\n$9\r\nIMPORTING');
+  const dropped = strike(when(isLast), async () => {
+    const keys = target.parts.databases[0];
+    for (let index = 1; drops && index < 80; index += 4) keys?.delete(keyOf(1, index));
+    await target.send([
+      ['DEL', keyOf(1, drops ? 1001 : 1)],
+      ['CLUSTER', 'DELSLOTS', 1],
+    ]);
   });
+  const { code, text } = await move([]);
+  await dropped();
   expect([code, await target.call('CLUSTER', 'COUNTKEYSINSLOT', 1)], text).toEqual(expected);
 });

@@ -11,6 +11,7 @@ import { startTrib } from '../world/trib.ts';
 import { simulated } from '../world/vitest.ts';
 import { type Child, currentWorld, type World } from '../world/world.ts';
 import { keyOf, start, startWithoutCopies } from './four-slots.ts';
+import { restoreAsPrinted } from './set-aside.ts';
 import { atRequest, inOrder, strike, when } from './strikes.ts';
 
 simulated();
@@ -81,7 +82,8 @@ describe('The copies of a run that has died', () => {
     });
     await child.exited.finally(unwatch);
     for (const key of first) await asking(target, 'DEL', key);
-    expect(await run('resume', '--yes')).toMatchObject({ code: 0 });
+    // After these deletions the other copies are set aside, without those that were put back before.
+    await restoreAsPrinted((await run('resume', '--yes')).text);
     expect([first.length, await target.call('DBSIZE')]).toEqual([20, 60]);
   });
 

@@ -2,6 +2,7 @@
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { JournalFolder } from '../../../src/move/journal/folder.ts';
 import { RecordFile } from '../../../src/move/journal/record-file.ts';
 import { startTrib } from '../world/trib.ts';
 import { simulated } from '../world/vitest.ts';
@@ -29,9 +30,7 @@ describe('A key that is proven lost', () => {
     const scene = await start();
     const { code, text } = await scene.move([], 8, () => crashTarget(scene));
     expect([code, await scene.target.call('DBSIZE'), readdirSync(scene.stateDir)], text).toEqual([0, 80, []]);
-    expect(text).toMatch(
-      /Data: No key lost\..* Later writes to the \d+ keys that trib has put back are lost/,
-    );
+    expect(text).toMatch(/Keys: 80 sent.* Later writes to the \d+ keys that trib has put back are lost/);
     expect(text).not.toMatch(/No sign of a loss|\{/);
   });
 
@@ -39,11 +38,11 @@ describe('A key that is proven lost', () => {
     const scene = await start();
     await scene.move([], 3, kill);
     await world().sleep(1000);
-    await scene.third.call('DEL', keyOf(16_000, 0));
     const child = startTrib(world(), ['resume', scene.third.address, '--yes']);
     while (Number(await scene.target.call('DBSIZE')) < 60) await world().sleep(10);
     await crashTarget(scene);
-    await scene.target.send([['DEL', keyOf(6000, 0)]]);
+    // The restarted master refuses this, and counts it.
+    await expect(scene.target.call('DEL', keyOf(6000, 0))).rejects.toThrow('CLUSTERDOWN');
     const { code, stdout, stderr } = await child.exited;
     expect([code, await scene.target.call('DBSIZE')], stdout + stderr).toEqual([0, 80]);
   });
@@ -133,6 +132,7 @@ describe('An incomplete journal', () => {
     const at = bytes.indexOf(keyOf(1, 1));
     writeFileSync(file, bytes.fill(0, at, at + 1));
     await crashTarget(scene);
+    await scene.cluster.untilQuiet();
     const { code, text } = await scene.run('resume', '--yes');
     expect([code, await scene.target.call('DBSIZE')], text).toEqual([1, 70]);
     expect(readFileSync(/kept as (\S+)\./.exec(text)?.[1] ?? '')).toEqual(bytes);
@@ -179,4 +179,28 @@ describe('An incomplete journal', () => {
       text: expect.stringContaining('the journal ends before their move'),
     });
   });
+});
+
+it('resume names a state folder that it may not read, also with --if-exists', async () => {
+  const scene = await start();
+  await scene.move([], 3, kill);
+  const denied = vi.spyOn(JournalFolder.prototype, 'requireReadable').mockImplementation(() => {
+    throw Object.assign(new Error('denied'), { code: 'EACCES', syscall: 'scandir' });
+  });
+  onTestFinished(() => denied.mockRestore());
+  expect(await scene.run('resume', '--yes', '--if-exists')).toEqual({
+    code: 1,
+    text: expect.stringContaining(`Cannot read the state folder ${scene.stateDir}: permission denied.`),
+  });
+});
+
+it('resume finishes a move whose files cannot be deleted, as on a read-only disk', async () => {
+  const scene = await start();
+  await scene.move([], 3, kill);
+  // This is how `rmSync` reports a read-only file system.
+  const refused = vi.spyOn(RecordFile.prototype, 'remove').mockImplementation(() => {
+    throw Object.assign(new Error(', Unknown error: Read-only file system'), { code: '', syscall: 'rm' });
+  });
+  onTestFinished(() => refused.mockRestore());
+  expect(await scene.run('resume', '--yes')).toMatchObject({ code: 0 });
 });
