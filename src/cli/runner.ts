@@ -35,7 +35,6 @@ import { writeEnding, writeMessage } from './endings/write.ts';
 import { emptyPlan, writePlan } from './files/plan-store.ts';
 import { type ChangeFlags, changeOptionsOf } from './flags/shared.ts';
 import { Interrupts, type SignalName, signalCodes } from './process/interrupts.ts';
-import { Optimizer } from './process/optimizer.ts';
 import { PaceKeys } from './process/pace-keys.ts';
 import { tolerateLostOutput } from './process/standard-streams.ts';
 import { Asker } from './questions/ask.ts';
@@ -165,14 +164,12 @@ export class Runner {
       session.canAsk && session.isTerminal
         ? new PaceKeys(this.#pace, (text) => this.#view.show(note(text)))
         : undefined;
-    const optimizer = new Optimizer();
     this.#interrupts.listen();
     try {
       for await (const event of unlessNothingToDo(events, record.outcome)) {
         this.#interrupts.saw(event);
         if (this.#interrupts.hasWorkBegun) tolerateLostOutput();
         keys?.saw(event);
-        optimizer.saw(event);
         if (event.type === 'planned') this.#nameProfile();
         if (event.type === 'finished' || event.type === 'paced') await this.#updateFiles(event);
         record.saw(event);
@@ -197,7 +194,6 @@ export class Runner {
       for (const doubt of this.#doubts) this.#view.show(warning(doubt));
       this.#view.pause();
       keys?.stop();
-      optimizer.restore();
       this.#interrupts.close();
     }
     this.#end();

@@ -10,16 +10,20 @@ export class Semaphore {
 
   /** Work whose `amount` exceeds the capacity runs alone. */
   async run<T>(work: () => Promise<T>, amount = 1): Promise<T> {
-    await new Promise<void>((start) => {
-      this.#waiting.push({ amount, start });
-      this.#startWaiting();
-    });
-    try {
-      return await work();
-    } finally {
+    using _ = await this.take(amount);
+    return await work();
+  }
+
+  /** Like `run`, for work that lasts until the result is disposed of. */
+  take(amount = 1): Promise<Disposable> {
+    const release = (): void => {
       this.#used -= amount;
       this.#startWaiting();
-    }
+    };
+    return new Promise((resolve) => {
+      this.#waiting.push({ amount, start: () => resolve({ [Symbol.dispose]: release }) });
+      this.#startWaiting();
+    });
   }
 
   #startWaiting(): void {

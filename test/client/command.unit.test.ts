@@ -1,6 +1,6 @@
 import RedisParser from 'redis-parser';
 import { describe, expect, it } from 'vitest';
-import { encodeCommands, encodeForEach, nameOf, ReplyError, refusal } from '../../src/client/command.ts';
+import { encodeCommands, nameOf, ReplyError, refusal } from '../../src/client/command.ts';
 import { fc, forAll } from '../helpers/data/for-all.ts';
 
 function decode(bytes: Buffer): Buffer[][] {
@@ -56,11 +56,4 @@ describe('commands', () => {
     expect(error.code).toBe(code);
     expect(error.message).toBe(`h:1 refused GET: ${message}`);
   });
-});
-
-it('encodeForEach gives the bytes of the commands for each key, whatever its name', () => {
-  const keys = ['a', '', '$0\r\n\r\n', '\xff\x00', 'x'.repeat(2000)];
-  const about = (key: Buffer | string) => [['ASKING'], ['MEMORY', 'USAGE', key, 'SAMPLES', 0]];
-  const bytes = encodeCommands(keys.flatMap((key) => about(Buffer.from(key, 'latin1'))));
-  expect(encodeForEach(about(''), keys)).toEqual({ name: 'MEMORY USAGE', length: 10, bytes });
 });

@@ -2,11 +2,13 @@
 
 import { expect, it } from 'vitest';
 import { NotNow } from '../../src/client/command.ts';
+import { KeyList } from '../../src/client/key-list.ts';
 import { delay, systemClock } from '../../src/core/clock.ts';
 import { array, bulk } from '../../src/protocol/resp/encode.ts';
 import { parseInfo } from '../../src/protocol/text/info.ts';
 import { countKeys } from '../../src/survey/slot-keys.ts';
 import { Throttle } from '../../src/throttle/throttle.ts';
+import type { Measured } from '../../src/transfer/migrate/key-sizes.ts';
 import { SizeGuard } from '../../src/transfer/migrate/size-guard.ts';
 import { serve } from '../helpers/fakes/scripted-node.ts';
 import { simulated } from '../sim/world/vitest.ts';
@@ -35,12 +37,12 @@ it('A size that was asked ahead counts until it is a second old', async () => {
   const { client, requests, context } = await serve('7.2.9', 'used_memory_dataset:1000', replies);
   const guard = await SizeGuard.of({ source: client, stream: client }, context);
   const keys = slots.map((slot) => Buffer.from(`key:${slot}`));
-  await guard.askAhead(keys.slice(50));
-  expect((await guard.fit(keys)).now).toEqual(keys);
+  const [measured] = (await guard.measure([KeyList.of(keys)], 0)) as [Measured];
+  expect((await guard.cut(measured, 0, keys.length, 50)).count).toBe(keys.length);
   expect(requests.filter((line) => line.startsWith('MEMORY'))).toHaveLength(100);
   replies.MEMORY = ':299000000\r\n';
   await delay(systemClock, 1001);
-  expect((await guard.fit(keys)).stays?.why).toBe('too large');
+  expect((await guard.cut(measured, 0, keys.length, 50)).stays?.why).toBe('too large');
 });
 
 it.each([

@@ -1,23 +1,29 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { type BatchRecord, copyOf, readRecords, writeRecord } from '../../src/move/journal/batch-records.ts';
+import {
+  type BatchRecord,
+  copyOf,
+  parseCopies,
+  readRecords,
+  writeRecord,
+} from '../../src/move/journal/batch-records.ts';
 import { RecordFile, RecordsInMemory } from '../../src/move/journal/record-file.ts';
 import { tempDir } from '../helpers/data/temp-dirs.ts';
 
 /** This value looks like a record, and must never be read as one. */
 const forged = Buffer.from('\n{"sent":[{"id":7}]}\n');
-const copies = [
-  copyOf(Buffer.from([0xff, 0x0a, 0x00]), forged, 0),
-  copyOf(Buffer.alloc(0), Buffer.alloc(70_000, 0xfe), 1_800_000_000_000),
-];
+const rawOf = (payload: Buffer) => ({
+  names: Buffer.from('$3\r\n\xff\n\x00\r\n', 'latin1'),
+  times: Buffer.from(':-1\r\n'),
+  values: Buffer.concat([Buffer.from(`$${payload.length}\r\n`), payload, Buffer.from('\r\n')]),
+  readMs: 1_800_000_000_000,
+});
+const [small, large] = [rawOf(forged), rawOf(Buffer.alloc(140_000, 0xfe))];
 const records: BatchRecord[] = [
-  { batches: [{ id: 0, slot: 1, database: 0, keys: copies }] },
-  {
-    batches: [{ id: 1, slot: 2, database: 0, keys: copies.slice(0, 1) }],
-    sent: [{ id: 0, keys: copies.slice(1) }],
-  },
-  { sent: [{ id: 1, keys: [], hasFailed: true }] },
+  { batches: [{ id: 0, slot: 1, database: 0, raw: small }] },
+  { batches: [{ id: 1, slot: 2, database: 0, raw: small }], sent: [{ id: 0, raw: large }] },
+  { sent: [{ id: 1, hasFailed: true }] },
 ];
 
 async function read(store: RecordFile<object> | RecordsInMemory<object>): Promise<BatchRecord[]> {
@@ -66,4 +72,24 @@ it('reads the copies in base64 that trib wrote up to 1.0.0', async () => {
   writeFileSync(path, '{"batches":[{"id":0,"slot":1,"database":0,"keys":[["YQ==","AAE=",5]]}]}\n');
   const keys = [copyOf(Buffer.from('a'), Buffer.from([0, 1]), 5)];
   expect(await read(new RecordFile(path))).toEqual([{ batches: [{ id: 0, slot: 1, database: 0, keys }] }]);
+});
+
+it('reads the copies that trib 2.0 wrote, with a length for each name and payload', async () => {
+  const store = new RecordsInMemory<object>();
+  store.append({ batches: [{ id: 0, slot: 1, database: 0, sizes: [1, 2, 5] }] }, [Buffer.from('a\x00\x01')]);
+  const keys = [copyOf(Buffer.from('a'), Buffer.from([0, 1]), 5)];
+  expect(await read(store)).toEqual([{ batches: [{ id: 0, slot: 1, database: 0, keys }] }]);
+});
+
+it('parses raw copies, and leaves out the keys that the server did not have', () => {
+  const raw = {
+    names: Buffer.from('$1\r\na\r\n$1\r\nb\r\n$1\r\nc\r\n$1\r\nd\r\n'),
+    times: Buffer.from(':-1\r\n:-2\r\n:70\r\n-ASK 1 127.0.0.1:7001\r\n'),
+    values: Buffer.from('$1\r\n1\r\n$1\r\n2\r\n$1\r\n3\r\n$1\r\n4\r\n'),
+    readMs: 1000,
+  };
+  expect(parseCopies(raw)).toEqual([
+    copyOf(Buffer.from('a'), Buffer.from('1'), 0),
+    copyOf(Buffer.from('c'), Buffer.from('3'), 1070),
+  ]);
 });

@@ -244,9 +244,9 @@ it('A queue that works off its backlog during a move raises no doubt', needs('re
   expect(account?.found).toBeLessThan(2900);
 });
 
-describe('A limit on the replies to normal clients', needs('redis-7.2'), () => {
+describe('A limit on the replies to normal clients', needs('redis-7.4'), () => {
   async function limited() {
-    const scene = await start({ engine: 'redis-7.2' });
+    const scene = await start({ engine: 'redis-7.4' });
     await protect(scene);
     const small = Array.from({ length: 100 }, (_, index) => scene.keyOf(index, 'small'));
     await scene.add(small.map((key) => [key, randomBytes(10_000).toString('hex')]));
@@ -278,9 +278,9 @@ describe('A limit on the replies to normal clients', needs('redis-7.2'), () => {
 
 it(
   'The copy of a key near the largest movable size is read from the target',
-  needs('redis-7.2'),
+  needs('redis-7.4'),
   async () => {
-    const scene = await start({ engine: 'redis-7.2' });
+    const scene = await start({ engine: 'redis-7.4' });
     await protect(scene);
     // With this timeout, a key may have 32 MB.
     await scene.source.call('CONFIG', 'SET', 'cluster-node-timeout', 2000);

@@ -1,6 +1,7 @@
 /** Questions about a key that was listed a moment ago, and has expired or was deleted since. */
 import { describe, expect, it } from 'vitest';
 import { NotNow, ReplyError } from '../../src/client/command.ts';
+import { KeyList } from '../../src/client/key-list.ts';
 import { hintText } from '../../src/core/advice.ts';
 import { rendered } from '../../src/core/render.ts';
 import type { Flow } from '../../src/preflight/facts.ts';
@@ -21,7 +22,7 @@ describe('The size of a key', () => {
     const { client, context } = await serve('7.4.0', '', replies);
     const sizes = new KeySizes({ source: client, stream: client }, await client.info(), context, () => {});
     return {
-      forMove: async () => (await sizes.of(keys, 0)).bytes,
+      forMove: async () => (await sizes.of([KeyList.of(keys)], 0))[0]?.bytes,
       forPlan: () => askSizes(client, keys, true),
     };
   };

@@ -1,10 +1,8 @@
 /** Reads the batches that an attempt has sent with MIGRATE, by joining their records. */
-import { type Begun, type Contents, readRecords, type StoredBatches } from './batch-records.ts';
-import type { Batch, MoveAttempt } from './records.ts';
+import { type Answered, type Begun, parseCopies, readRecords, type StoredBatches } from './batch-records.ts';
+import type { Batch, JournalKey, MoveAttempt } from './records.ts';
 
-interface Merged extends Begun, Pick<Batch, 'begunMs' | 'answeredMs'> {
-  readonly hasFailed?: boolean | undefined;
-}
+interface Merged extends Begun, Answered, Pick<Batch, 'begunMs' | 'answeredMs'> {}
 
 /**
  * Yields the batches of an attempt in the order in which the source executed them, and then those without a reply.
@@ -12,19 +10,28 @@ interface Merged extends Begun, Pick<Batch, 'begunMs' | 'answeredMs'> {
  */
 export async function* readBatches(attempt: MoveAttempt, store: StoredBatches): AsyncGenerator<Batch> {
   let position = 0;
-  for await (const { slot, database, names, keys, hasFailed, from, to, ...times } of merged(attempt, store)) {
-    const isAnswered = times.answeredMs !== undefined;
-    const all = keys ?? names?.map((name) => ({ name: Buffer.from(name, 'latin1') })) ?? [];
+  for await (const batch of merged(attempt, store)) {
+    const { slot, database, hasFailed, from, to, begunMs, answeredMs } = batch;
+    const isAnswered = answeredMs !== undefined;
+    const all = keysOf(batch);
     yield {
       ...{ attemptId: attempt.id, slot, database, position, keys: all },
       isSent: isAnswered && hasFailed !== true,
       // A batch without a reply gets no closing reading, because the source may still send its keys at any time.
       ...(attempt.isContinued === true
         ? { to: attempt.target }
-        : { begunMs: times.begunMs, answeredMs: times.answeredMs, from, to: isAnswered ? to : undefined }),
+        : { begunMs, answeredMs, from, to: isAnswered ? to : undefined }),
     };
     position += all.length;
   }
+}
+
+function keysOf({ raw, keys, names = [], stayed = [] }: Merged): readonly JournalKey[] {
+  if (stayed === 'all') return [];
+  const all =
+    (raw && parseCopies(raw)) ?? keys ?? names.map((name) => ({ name: Buffer.from(name, 'latin1') }));
+  const staying = new Set(stayed);
+  return staying.size === 0 ? all : all.filter(({ name }) => !staying.has(name.latin1Slice()));
 }
 
 /** Joins the records of each batch. Keeps only those in flight in memory. */
@@ -36,10 +43,12 @@ async function* merged(attempt: MoveAttempt, store: StoredBatches): AsyncGenerat
       if (batch !== undefined) batches.set(id, { ...batch, ...change });
     }
   };
-  const answer = (outcome: Contents, answeredMs: number): void => {
+  const answer = (outcome: Answered, answeredMs: number): void => {
     const batch = unanswered.get(outcome.id);
-    if (unanswered.delete(outcome.id))
-      unclosed.set(outcome.id, { ...(batch as Merged), ...outcome, answeredMs });
+    if (batch === undefined) return;
+    const raw = outcome.raw ? { ...batch.raw, ...outcome.raw } : batch.raw;
+    unanswered.delete(outcome.id);
+    unclosed.set(outcome.id, { ...batch, ...outcome, raw, answeredMs });
   };
   for await (const { atMs, batches = [], opened, sent = [], closed } of readRecords(
     store,

@@ -187,8 +187,9 @@ export class Journal extends AttemptNotes {
   }
 
   /** Keeps the further batches of the attempt in memory, after its file could not be written. */
-  continueInMemory(attempt: MoveAttempt): void {
+  continueInMemory(attempt: MoveAttempt): StoredBatches {
     this.#stores.set(attempt.id, new RecordsInMemory(this.#stores.get(attempt.id)));
+    return this.batchesOf(attempt);
   }
 
   /**

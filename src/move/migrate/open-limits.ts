@@ -44,6 +44,8 @@ const slotsForEachOpen = 250;
  * an ASK names it, which some libraries, such as redis-py, cannot follow.
  */
 const ownedForEachOpen = 64;
+/** They have had the time to meet one by then. */
+const untilKnownMs = 3000;
 const distantMs = 5;
 /** A replica that hangs must not delay the move. */
 const replicasWithinMs = 200;
@@ -57,21 +59,23 @@ export function isIdle(ends: Ends, context: StepContext): boolean {
   return trafficOn(ends, context) === 'none' && context.pace?.limits.paused !== true;
 }
 
-/** How many of the `waiting` slots join those that are `underWay` on idle masters. Empty slots wait first. */
+/** How many of the `waiting` slots join those that are `underWay` on idle masters. Empty ones have a higher limit. */
 export function nextOfStream(
   waiting: Counted,
   underWay: Counted,
   batchKeys: number,
   mayTake: boolean,
 ): number {
-  if (waiting[0]?.keys === 0)
-    return mayTake && underWay.length <= emptySlotsInBatch
-      ? fitting(waiting, { slots: emptySlotsInBatch, keys: 0 })
-      : 0;
   const factor = mayTake ? 1 : moreAtFirst;
-  const slots = Math.min(slotsInBatch, factor * maxUnreleased - underWay.length);
+  const isFull = ({ keys }: Counted[number]): boolean => keys > 0;
+  // Empty slots would only wait for the target to take them.
+  if (waiting[0]?.keys === 0 && !mayTake) return 0;
+  const room = Math.min(emptySlotsInBatch, 2 * emptySlotsInBatch - underWay.length);
   const keys = factor * maxOpenBatches * batchKeys - sumOf(underWay, (slot) => slot.keys);
-  return Math.max(underWay.length === 0 ? 1 : 0, fitting(waiting, { slots, keys }));
+  let full = Math.min(slotsInBatch, factor * maxUnreleased - underWay.filter(isFull).length);
+  const next = waiting.slice(0, fitting(waiting, { slots: room, keys }));
+  const beyond = next.findIndex((slot) => isFull(slot) && full-- <= 0);
+  return Math.max(underWay.length === 0 ? 1 : 0, beyond < 0 ? next.length : beyond);
 }
 
 /** How many of the `waiting` slots form the next round: at least one, whatever its size. */
@@ -83,8 +87,9 @@ export function nextRound(waiting: Counted, ends: Ends, context: StepContext): n
     : rounds[traffic === 'none' ? 'single keys' : traffic];
   const harmless =
     traffic === 'several keys' ? Math.floor(countSlots(ends.step.slots) / slotsForEachOpen) : slots;
+  const isKnown = context.guards.of(ends.target).ageMs > untilKnownMs;
   const limit = {
-    slots: Math.min(slots, harmless, Math.floor(ends.targetSlots.size / ownedForEachOpen)),
+    slots: Math.min(slots, harmless, isKnown ? slots : Math.floor(ends.targetSlots.size / ownedForEachOpen)),
     keys: Math.min(keys, context.pace?.portionKeys ?? keys),
   };
   return Math.max(1, fitting(waiting, limit));
@@ -98,7 +103,8 @@ export function roundsOverlap(ends: Ends, context: StepContext): boolean {
   return trafficOn(ends, context) !== 'several keys' || ends.source.occupancy.roundTripMs > distantMs;
 }
 
-function fitting(waiting: Counted, limit: Size): number {
+/** How many of the first slots are within the limit. */
+export function fitting(waiting: Counted, limit: Size): number {
   let keys = 0;
   const beyond = waiting.findIndex((slot, index) => {
     keys += slot.keys;

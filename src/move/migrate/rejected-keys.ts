@@ -1,5 +1,6 @@
-/** Names the keys whose values the target of a MIGRATE cannot read. The reply of MIGRATE does not. */
+/** Finds out which keys the target of a MIGRATE has refused. The reply of MIGRATE does not say. */
 
+import type { ReplyError } from '../../client/command.ts';
 import type { NodeClient } from '../../client/node-client.ts';
 import { redisCli } from '../../cluster/remedies/remedy.ts';
 import { joinText, say } from '../../core/advice.ts';
@@ -9,9 +10,11 @@ import { escapeKey } from '../../core/escape.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import { fieldsOf } from '../../protocol/text/fields.ts';
 import { serverHasBug } from '../../protocol/text/server-bugs.ts';
+import { isBusyKeyError, replyOfTarget } from '../../protocol/text/server-replies.ts';
+import { askPresence, unseen } from '../../survey/key-presence.ts';
 import { keyLines, keysOfSlots, type SlotKeys } from '../../transfer/keys-differ.ts';
 import { compareCopies } from '../../transfer/migrate/compare-copies.ts';
-import type { DrainEnds } from './drain-ends.ts';
+import type { DrainEnds, KeysOfSlot } from './drain-ends.ts';
 
 /** An ID above that of every entry. */
 const afterAllEntries = '18446744073709551615';
@@ -48,4 +51,22 @@ async function repairOfStream(key: Buffer, source: NodeClient, target: NodeClien
   const name = escapeKey(key) === key.toString() ? key.toString() : 'KEY';
   const trim = redisCli(source, 'xtrim', name, 'minid', firstId ?? 'FIRST_ID');
   return say`This release cannot read a stream that XDEL and XTRIM have left with an empty node. This removes that node, and keeps all entries: ${trim}`;
+}
+
+/** Counts the keys that MIGRATE has moved although its target has refused others. Those beside a busy key are counted later. */
+export async function countMovedBeside(
+  { keys, database }: KeysOfSlot,
+  { message }: ReplyError,
+  { source, targetServes }: DrainEnds,
+  { clock }: { readonly clock: Clock },
+): Promise<number> {
+  if (replyOfTarget(message) === message || isBusyKeyError(message)) return 0;
+  const { present, isDenied } = await askPresence(
+    source,
+    unseen(keys.toBuffers(), database),
+    clock,
+    targetServes,
+  );
+  // At least the refused key has stayed, unless the source does not tell.
+  return isDenied || present.length === 0 ? 0 : keys.length - present.length;
 }

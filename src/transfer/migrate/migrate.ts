@@ -43,7 +43,7 @@ export interface MigrateWay {
   readonly replace: boolean;
 }
 
-export function migrateCommand(way: MigrateWay, keys: readonly Buffer[]): Command {
+export function migrateCommand(way: MigrateWay, keys: readonly Buffer[] = []): Command {
   const { target, credentials, timeoutMs, database = 0, copy, replace } = way;
   return [
     ...['MIGRATE', target.host, target.port, '', database, timeoutMs],

@@ -62,21 +62,23 @@ export class MigrateTimeouts {
   }
 
   /**
-   * Calls `send` with the timeout for each of its commands, when they may be queued. `isAlone`: it shares its time with no other.
-   * `neededMs`: the least timeout, as for a large key.
+   * Waits until the commands of a request may be queued, and returns the timeout for each. Dispose of the result after their
+   * replies. `isAlone`: the request shares its time with no other. `neededMs`: the least timeout, as for a large key.
    */
-  run<T>(
+  async take(
     commands: number,
     isAlone: boolean,
     neededMs: number,
-    send: (timeoutMs: number) => Promise<T>,
-  ): Promise<T> {
+  ): Promise<Disposable & { timeoutMs: number }> {
     const budgetMs = this.#budgetMs;
     const limitMs = this.#isChosen ? this.#limitMs : Math.max(this.#limitMs, neededMs);
     if (budgetMs === undefined)
-      return this.#queue.run(() => send(Math.floor(limitMs / commands)), isAlone ? this.#maxQueued : 0);
+      return {
+        ...(await this.#queue.take(isAlone ? this.#maxQueued : 0)),
+        timeoutMs: Math.floor(limitMs / commands),
+      };
     const places = isAlone || neededMs > budgetMs / this.#maxQueued ? this.#maxQueued : commands;
     const timeoutMs = Math.min(limitMs, Math.max(neededMs, (budgetMs * places) / this.#maxQueued / commands));
-    return this.#queue.run(() => send(Math.ceil(timeoutMs)), places);
+    return { ...(await this.#queue.take(places)), timeoutMs: Math.ceil(timeoutMs) };
   }
 }
