@@ -27,3 +27,10 @@ export function roughly(ms: number): string {
   if (seconds < 48 * 3600) return `${Math.round(seconds / 3600)} h`;
   return `${Math.round(seconds / 86_400)} days`;
 }
+
+/** "20 to 60 s", "50 s to 2 min". */
+export function roughRange(leastMs: number, mostMs: number): string {
+  const [least, most] = [roughly(leastMs), roughly(mostMs)];
+  const [count, unit] = least.split(' ');
+  return `${most.endsWith(` ${unit}`) ? count : least} to ${most}`;
+}

@@ -63,7 +63,7 @@ async function* approveAndRun(
   const facts = await withSetups(ready, inspector, context);
   const { plan } = facts;
   const keysToMove = sumOf(facts.flows.filter(isWritten), ({ keys }) => keys);
-  const { cost, notes } = await estimateCost(facts, inspector.loads);
+  const { cost, notes } = await estimateCost(facts, inspector.loads, context);
   yield {
     type: 'planned',
     plan,

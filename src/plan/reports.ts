@@ -12,7 +12,10 @@ export interface Cost {
   readonly keys: number;
   /** In memory. */
   readonly bytes: number;
+  /** The plan may also take half or twice as long, unless it is paced. */
   readonly durationMs: number;
+  /** Set if a rate limit decides how long it takes. */
+  readonly isPaced?: true;
 }
 
 export interface Preflight {

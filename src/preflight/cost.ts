@@ -1,29 +1,38 @@
 /** Estimates before the approval how much data a plan carries, and how long that takes beside the clients of its masters. */
 
+import { countSlots } from '../cluster/model/topology.ts';
 import { memoryOf } from '../cluster/settings/memory.ts';
+import type { Context } from '../context/context.ts';
 import { note, type TribEvent } from '../context/events.ts';
 import { minBy, sumOf } from '../core/collections.ts';
 import { roughly } from '../core/duration.ts';
 import type { Cost } from '../plan/reports.ts';
 import type { Way } from '../plan/steps/step-kind.ts';
+import { measureSpeed, type Speed, usualSpeed } from '../survey/speed.ts';
 import { type Facts, type Flow, isWritten, type Server, serversOf } from './facts.ts';
 import { type LoadWatch, maxLoadOf } from './load-watch.ts';
 
-/** Small keys that a master handles in a millisecond of its time, roughly. */
-const keysPerMs: Readonly<Record<Way, number>> = {
-  migrate: 60,
-  import: 60,
-  atomic: 120,
-  restore: 120,
-  sync: 120,
-  replicate: 400,
-  'take-over': 400,
-  promote: Number.POSITIVE_INFINITY,
+/** The time for a small key, counted in pipelined PING commands of the same server. */
+const pingsForKey: Readonly<Record<Way, number>> = {
+  migrate: 40,
+  import: 40,
+  atomic: 16,
+  restore: 20,
+  sync: 20,
+  replicate: 6,
+  'take-over': 6,
+  promote: 0,
 };
+/** With MIGRATE, each slot is opened and closed, and one with keys needs requests of its own. */
+const ofSlot = { pings: 100, pingsIfFull: 2500, roundTripsIfFull: 1.5 };
+/** One MIGRATE has about this many keys. */
+const keysInBatch = 200;
 /** About a gigabit a second. */
 const bytesPerMs = 100_000;
 /** A shorter delay is not worth a note. */
 const noticeableMs = 5000;
+/** A quicker plan is not worth the requests of a measurement. */
+const shortestMeasuredMs = 200;
 
 interface Estimate {
   /** Undefined unless keys go from one node of the cluster to another. */
@@ -32,9 +41,18 @@ interface Estimate {
   readonly notes: readonly TribEvent[];
 }
 
-export async function estimateCost(facts: Facts, loads: LoadWatch): Promise<Estimate> {
-  const slowest = await findSlowest(facts, loads);
-  const cost = costOf(facts, slowest?.durationMs ?? 0);
+/** How long the flows keep a server busy. */
+type WorkMs = (server: Server, flows: readonly Flow[]) => number;
+
+export async function estimateCost(facts: Facts, loads: LoadWatch, context: Context): Promise<Estimate> {
+  const members = serversOf(facts.flows).filter(({ id }) => id !== '');
+  const speeds = new Map<Server, Speed>();
+  // The servers are measured in turn, because they may share a machine.
+  for (const server of members.filter((one) => workMsOn(one, facts.flows, usualSpeed) > shortestMeasuredMs))
+    speeds.set(server, await measureSpeed(context.pool.at(server), context.clock));
+  const workMs: WorkMs = (server, flows) => workMsOn(server, flows, speeds.get(server) ?? usualSpeed);
+  const slowest = await findSlowest(facts, loads, workMs);
+  const cost = costOf(facts, slowest?.durationMs ?? 0, workMs);
   if (slowest === undefined) return { cost, notes: [] };
   const [percent, time] = [Math.round(slowest.share * 100), roughly(cost?.durationMs ?? slowest.durationMs)];
   const message = `${slowest.name} is busy, so trib will take only ${percent}% of its time. Expect about ${time}, or more with distant nodes or an overloaded host. A higher --max-load is faster.`;
@@ -42,19 +60,20 @@ export async function estimateCost(facts: Facts, loads: LoadWatch): Promise<Esti
 }
 
 /** That of the moves; for a plan without any, that of its copies to replicas. */
-function costOf({ plan, flows }: Facts, throttledMs: number): Cost | undefined {
+function costOf({ plan, flows }: Facts, throttledMs: number, workMs: WorkMs): Cost | undefined {
   const moves = flows.filter(({ way }) => way === 'migrate' || way === 'atomic');
   const carried = moves.length > 0 ? moves : flows.filter(isCopy);
   if (carried.length === 0) return undefined;
   const limitedMs =
     (1000 * sumOf(moves, ({ keys }) => keys)) / (plan.options.keysPerSecond ?? Number.POSITIVE_INFINITY);
   // Masters work beside each other, so the one with the most work decides.
-  const works = serversOf(carried).map((server) => workMsOn(server, carried));
+  const works = serversOf(carried).map((server) => workMs(server, carried));
   return {
     of: moves.length > 0 ? 'move' : 'copy',
     keys: sumOf(carried, ({ keys }) => keys),
     bytes: Math.round(sumOf(carried, bytesOf)),
     durationMs: Math.round(Math.max(throttledMs, limitedMs, ...works)),
+    ...(limitedMs > Math.max(throttledMs, ...works) * 2 && { isPaced: true }),
   };
 }
 
@@ -68,23 +87,32 @@ function bytesOf(flow: Flow): number {
   return isCopy(flow) && flow.source !== undefined ? memoryOf(flow.source.info).dataBytes : (flow.bytes ?? 0);
 }
 
-function workMsOn(server: Server, flows: readonly Flow[]): number {
+function workMsOn(server: Server, flows: readonly Flow[], speed: Speed): number {
   return sumOf(
     flows.filter(({ source, target }) => source === server || target === server),
-    (flow) => Math.max(flow.keys / keysPerMs[flow.way], bytesOf(flow) / bytesPerMs),
+    (flow) =>
+      flow.keys * pingsForKey[flow.way] * speed.pingMs + bytesOf(flow) / bytesPerMs + slotsMs(flow, speed),
   );
 }
 
+function slotsMs({ step, way, keys, keysBySlot }: Flow, { pingMs, roundTripMs }: Speed): number {
+  if (step.kind !== 'move-slots' || way !== 'migrate') return 0;
+  const slots = countSlots(step.slots);
+  const full = keysBySlot?.size ?? Math.min(keys, slots);
+  const roundTrips = ofSlot.roundTripsIfFull * (full + keys / keysInBatch);
+  return (slots * ofSlot.pings + full * ofSlot.pingsIfFull) * pingMs + roundTrips * roundTripMs;
+}
+
 /** Undefined if no master is so busy that it delays the plan noticeably. */
-async function findSlowest({ plan, flows }: Facts, loads: LoadWatch) {
+async function findSlowest({ plan, flows }: Facts, loads: LoadWatch, workMs: WorkMs) {
   const written = flows.filter(isWritten);
   const isNoticeable = (server: Server, share: number): boolean =>
-    workMsOn(server, written) * (1 / share - 1) >= noticeableMs;
+    workMs(server, written) * (1 / share - 1) >= noticeableMs;
   const suspects = serversOf(written).filter((server) => isNoticeable(server, maxLoadOf(plan)));
   const slowed = suspects.map(async (server) => {
     const share = await loads.shareOn(server);
     return isNoticeable(server, share)
-      ? { name: server.name, share, durationMs: workMsOn(server, written) / share }
+      ? { name: server.name, share, durationMs: workMs(server, written) / share }
       : [];
   });
   return minBy((await Promise.all(slowed)).flat(), ({ durationMs }) => -durationMs);

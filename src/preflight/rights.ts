@@ -8,6 +8,7 @@ import { type Plan, skipsSave } from '../plan/plan.ts';
 import type { PreflightResult } from '../plan/reports.ts';
 import { kindOf } from '../plan/steps/kinds.ts';
 import type { Right } from '../plan/steps/step-kind.ts';
+import { hasAppendOnlyFile } from '../protocol/text/info.ts';
 import { crashesAtExpiry } from '../protocol/text/server-bugs.ts';
 import { replicatesSetSlot, versionOf } from '../protocol/text/server-replies.ts';
 import { needsOfRules } from './compactions.ts';
@@ -195,7 +196,13 @@ function without(purpose: Purpose, facts: Facts): PreflightResult[] {
     : `trib may not run ${names}`;
   const text = (list: string): string => `${cause} on ${list}, so ${effects[purpose]}.`;
   if (purpose !== 'copies' && purpose !== 'saving') return [noteAbout(nodes, text)];
-  const rules = [...new Set(own.flatMap(missingRule))].join(' ');
+  const missing = own.flatMap(missingRule);
+  // With the rights for copies alone, such a target would still not save the keys.
+  const cannotSave = ({ target }: Flow): boolean =>
+    target.settings === undefined && !hasAppendOnlyFile(target.info) && !hasReplica(target, facts);
+  if (purpose === 'copies' && missing.length > 0 && movesToCopy(facts).some(cannotSave))
+    missing.push('+config|get', '+bgsave');
+  const rules = [...new Set(missing)].join(' ');
   const [aim, flag] = purpose === 'copies' ? ['copies', '--no-durable'] : ['a snapshot', '--no-save'];
   const remedies = rules === '' ? [] : [`For ${aim}, add to the ACL rules of its user: ${rules}`];
   const isAtRisk =

@@ -4,7 +4,7 @@ import { note, type TribEvent, warning } from '../../context/events.ts';
 import { hintText, say, sentences } from '../../core/advice.ts';
 import { byteCount } from '../../core/byte-count.ts';
 import { counted } from '../../core/counted.ts';
-import { roughly } from '../../core/duration.ts';
+import { roughly, roughRange } from '../../core/duration.ts';
 import { span } from '../../core/short-list.ts';
 import type { Cost, DeniedCheck, MemoryEstimate, PreflightResult } from '../../plan/reports.ts';
 import { hasOwnScreens, type Session } from '../session.ts';
@@ -13,7 +13,9 @@ import type { EventOf } from './output.ts';
 /** Above this share of its limit, the memory of a node is worth a note. */
 const tightShare = 0.8;
 const maxMemoryNotes = 4;
-const shortestShownMs = 60_000;
+const shortestShownMs = 10_000;
+/** The load of the machines during the move is unknown, so an estimate can be off by this factor. */
+const spread = 1.7;
 
 export function costNotes(cost: Cost | undefined): TribEvent[] {
   if (cost === undefined || cost.keys === 0) return [];
@@ -26,9 +28,9 @@ export function keysOf({ keys, bytes }: Cost): string {
 
 /** The result ends a sentence, and is empty for a plan that is quick. */
 export function timeOf(cost: Cost | undefined): string {
-  return cost !== undefined && cost.durationMs > shortestShownMs
-    ? ` in roughly ${roughly(cost.durationMs)}`
-    : '';
+  if (cost === undefined || cost.durationMs < shortestShownMs) return '';
+  if (cost.isPaced === true) return ` in roughly ${roughly(cost.durationMs)}`;
+  return ` in ${roughRange(cost.durationMs / spread, cost.durationMs * spread)}`;
 }
 
 /** Shows the memory of nodes with a limit in a dry run, and otherwise if it is tight. Refusals are errors. */

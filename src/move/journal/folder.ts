@@ -46,6 +46,13 @@ const incompleteEnding = '.incomplete.evidence';
 /** A header has at most the counts and offsets of all slots. */
 const maxHeaderBytes = 2 ** 21;
 
+const setAsidePrefix = 'not-put-back-';
+
+/** True for a file with the copies of moved keys that trib has not put back. */
+export function isSetAside(path: string): boolean {
+  return basename(path).startsWith(setAsidePrefix);
+}
+
 export class JournalFolder {
   readonly dir: string;
 
@@ -90,7 +97,7 @@ export class JournalFolder {
 
   /** Returns the path of an RDB file for copies that were not put back. It is left for the operator to delete. */
   pathOfSetAside(name: string): string {
-    return join(this.dir, `not-put-back-${name}.rdb`);
+    return join(this.dir, `${setAsidePrefix}${name}.rdb`);
   }
 
   /** Returns the path of a damaged file of batches, which is left for the operator too. */

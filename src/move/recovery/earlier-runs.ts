@@ -17,7 +17,7 @@ import type { DeleteOldCopies, PutBack } from '../../plan/steps/recovery.ts';
 import type { NodeRef } from '../../plan/steps/step-kind.ts';
 import { type SlotRange, SlotSet } from '../../protocol/slots/slot-set.ts';
 import { isSameRun } from '../../protocol/text/history.ts';
-import type { LeftJournal } from '../journal/folder.ts';
+import type { JournalFolder, LeftJournal } from '../journal/folder.ts';
 import type { Journal } from '../journal/journal.ts';
 import { isEndedByAnother, isOfPlan, readJournal, slotsOf } from '../journal/left.ts';
 import { blockedByUnfinished, folderOf, leftJournals, unfinishedMove } from '../journal/open.ts';
@@ -34,7 +34,7 @@ import { examine } from '../verdict/examine.ts';
 import { byShards, failedAttempts, mastersOf } from '../verdict/observe-target.ts';
 import { Scene } from '../verdict/scene.ts';
 import { undoneElectionOf } from '../verdict/undone-elections.ts';
-import { discardFinished } from './finished-elsewhere.ts';
+import { discardJournal } from './discard.ts';
 import { doubtsOfIncomplete } from './incomplete.ts';
 import { findOldCopies, oldCopiesLeft } from './old-copies.ts';
 import { foreseeCopies } from './put-back.ts';
@@ -77,18 +77,21 @@ export async function inheritJournal(
     journal.setHandOver(handOver);
   await journal.takeOver(left);
   recordVerdicts(journal, doubtsOfIncomplete(left, topology));
+  const finished = others.filter((one) => one.isFinishedElsewhere === true && !superseded.includes(one));
+  // The other tool has not made its target save, and the copies of those keys are deleted below.
+  const needsSave = (one: LeftJournal): boolean =>
+    superseded.includes(one) || finished.includes(one) || emptiesSource(plan, one, topology);
   journal.addEarlierTargets(
     ...(context.earlierTargets ?? []),
     ...others
-      .filter((one) => superseded.includes(one) || emptiesSource(plan, one, topology))
+      .filter(needsSave)
       .flatMap(({ records }) => attemptsIn(records).map(({ target }) => target))
       .filter(({ id }) => nodeById(topology, id)?.role === 'master'),
   );
   // Delete the superseded journals of other moves now. By them, keys that this plan moves back would look like old
   // copies.
   journal.folder?.forget(superseded.filter((one) => !isOfPlan(one, plan)));
-  for (const one of others.filter((one) => one.isFinishedElsewhere === true && !superseded.includes(one)))
-    await discardFinished(one, journal, topology, context);
+  for (const one of finished) await discardJournal(one, journal.folder as JournalFolder, topology, context);
   return { left, superseded };
 }
 

@@ -83,7 +83,7 @@ export class Restorer {
     const { step, isGone } = this.#scene.masters;
     if (this.#restored > 0) {
       const lacking = isGone === true ? 'the cluster' : nameOfRef(step.target);
-      const cause = `The keys that trib has put back in ${nameSlots(this.#restoredSlots)} are as they were when they moved, so later writes to them are lost.`;
+      const cause = `The keys that trib has put back in ${nameSlots(this.#restoredSlots)} are as they were shortly before they moved, so later writes to them are lost.`;
       emit(note(`Put back ${counted(this.#restored, 'key')} that ${lacking} lacked.`));
       emit({ ...deletedKeysWarning(this.#restoredSlots, cause), putBack: this.#restored });
     }

@@ -62,7 +62,7 @@ export class NotSaved extends TribError {
 }
 
 /** The error for a failed BGSAVE after which the server refuses writes, because of stop-writes-on-bgsave-error. */
-class WritesStopped extends TribError {
+export class WritesStopped extends TribError {
   constructor({ address }: NodeClient) {
     super(
       'failed',

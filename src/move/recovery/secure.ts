@@ -30,7 +30,7 @@ import { type MasterInventory, type MoveAttempt, membersOf } from '../journal/re
 import { failedAttempts } from '../verdict/observe-target.ts';
 import { findOldCopies, oldCopiesLeft, recordTransfers } from './old-copies.ts';
 import { reviewElections, reviewMasters, reviewMigrations, reviewOwners, reviewTargets } from './review.ts';
-import { Disk, NotSaved, type Saving, saveTarget } from './save-target.ts';
+import { Disk, NotSaved, type Saving, saveTarget, WritesStopped } from './save-target.ts';
 
 /** Limits the rounds of judging and saving. If a target fails while it saves, its successor needs another round. */
 const maxRounds = 3;
@@ -283,7 +283,8 @@ async function save(
     );
     return isUnapproved ? 'unsaved' : saving;
   } catch (error) {
-    if (error instanceof NotSaved && error.hasFailed) throw saveAgain(node, error);
+    if (error instanceof WritesStopped || (error instanceof NotSaved && error.hasFailed))
+      throw saveAgain(node, error);
     if (!(error instanceof NotSaved) || (erasesFiles && !error.isRefused)) throw error;
     if (erasesFiles) await refuseToEraseFiles(node, error, context);
     emit(warning(unavoidable('unsaved-target', say`${error.text} ${wholeHint(error)}`)));
@@ -292,7 +293,7 @@ async function save(
 }
 
 /** Returns the error that ends the run. Its journal stays, with the copies of the keys, until the target has saved. */
-function saveAgain(target: NodeRef, cause: NotSaved): TribError {
+function saveAgain(target: NodeRef, cause: TribError): TribError {
   return new TribError('failed', cause.text, {
     ...{ reason: 'data-at-risk', node: cause.node, cause },
     hint: [...cause.remedies, say`Then this has it save again: ${advice`trib resume ${nameOfRef(target)}`}`],

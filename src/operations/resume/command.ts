@@ -43,6 +43,7 @@ import { formatAddress } from '../../protocol/text/addresses.ts';
 import { applyPlan, clustersOfPlan } from '../apply/command.ts';
 import { refuseOtherDatabase } from '../apply/other-database.ts';
 import { besideTheirClusters, jobsBeside, ofCluster } from './candidates.ts';
+import { setAsideAbsent } from './set-aside.ts';
 
 export class Resume extends TribCommand {
   static override group = { name: 'repair', position: 2 } as const;
@@ -98,7 +99,9 @@ export class Resume extends TribCommand {
     if (found.length === 0) return endWithNothing(nothingFound(savedPlans, seeds.length > 0));
     if (flags.forget) {
       if (seeds.length === 0 && found.length > 1) throw severalToForget(found);
-      const jobs = await jobsBeside(found, seeds.length === 0 ? accessFor : async () => session);
+      const accessOfRun = seeds.length === 0 ? accessFor : async () => session;
+      const jobs = await jobsBeside(found, accessOfRun);
+      await keepAbsent(found, accessOfRun, savedPlans, session);
       return forget(found, jobs, savedPlans, session);
     }
     const done = found.filter((candidate) => meaningOf(candidate, savedPlans).is === 'finished');
@@ -185,6 +188,17 @@ function plansIn(savedPlans: SavedPlans, forgets: boolean): Unfinished[] {
     ...savedPlans.movesWithoutPlan(),
     ...(forgets ? savedPlans.unsavedWithoutPlan() : []),
   ];
+}
+
+async function keepAbsent(
+  found: readonly EarlierRun[],
+  accessFor: (plan: Plan) => Promise<Access>,
+  savedPlans: SavedPlans,
+  session: Session,
+): Promise<void> {
+  for (const run of found.filter(({ topology }) => topology !== undefined))
+    for await (const event of setAsideAbsent(run, savedPlans.dir, await accessFor(run.plan)))
+      if (event.type === 'note') writeWarning(event.message, session);
 }
 
 function forget(

@@ -6,11 +6,14 @@
 import { describedFile } from '../../backup/list-files.ts';
 import { readKeysOf, refuseChanged } from '../../backup/validate.ts';
 import type { Outcome, StepContext } from '../../context/context.ts';
-import { keyProgress } from '../../context/events.ts';
-import { asState, joinText, orWithFlag, type Remedy } from '../../core/advice.ts';
+import { keyProgress, warning } from '../../context/events.ts';
+import { asState, joinText, orWithFlag, type Remedy, say } from '../../core/advice.ts';
 import { allEnded } from '../../core/all-ended.ts';
 import { sumOf } from '../../core/collections.ts';
-import { Interrupted, type TribError } from '../../core/errors.ts';
+import { Interrupted, type TribError, wholeHint } from '../../core/errors.ts';
+import { unavoidable } from '../../core/unavoidable.ts';
+import { isSetAside } from '../../move/journal/folder.ts';
+import { NotSaved, saveTarget } from '../../move/recovery/save-target.ts';
 import { untilReplicated } from '../../move/target-waits.ts';
 import { type RestoreFiles, selectionOfStep, type VerifiedFile } from '../../plan/steps/restore-files.ts';
 import { keySlot } from '../../protocol/slots/key-slot.ts';
@@ -76,10 +79,21 @@ export async function restoreFiles(step: RestoreFiles, context: StepContext): Pr
     ...(rejected.count > 0 && { rejected: rejected.names }),
     ...(unnamed > 0 && { unnamed }),
   });
+  if (written > 0 && planned.some(({ file }) => isSetAside(file))) await saveRestored(masters, context);
   if (context.signal.aborted) throw new Interrupted();
   if (differing.count + uncompared.count + rejected.count > 0)
     throw notRestored(differing, uncompared, rejected);
   return written + unconfirmed > 0 ? 'done' : 'already';
+}
+
+/** Moved keys were on a disk before their move, so the masters that have got them back save them, as a target does. */
+async function saveRestored(masters: RestoreFiles['masters'], context: StepContext): Promise<void> {
+  const written = new Set(context.guards.all.map(({ id }) => id));
+  for (const master of masters.filter(({ id }) => written.has(id)))
+    await saveTarget(context.pool.at(master), context).catch((error: unknown) => {
+      if (!(error instanceof NotSaved) || error.hasFailed) throw error;
+      context.emit(warning(unavoidable('unsaved-target', say`${error.text} ${wholeHint(error)}`)));
+    });
 }
 
 /** A plan need not state the slots of a file that its folder describes. */

@@ -102,3 +102,9 @@ it('One refusal names both flags if DUMP and BGSAVE are denied, and no replica s
   expect(await move(['--no-durable'])).toMatchObject({ code: 4 });
   expect(await move(['--no-durable', '--no-save'])).toMatchObject({ code: 0 });
 });
+
+it('The rules for copies include those for a save, if the user may not read the settings', async () => {
+  const { cluster, move } = await start(alone);
+  for (const node of cluster.all) for (const command of ['dump', 'config']) await deny(node, command);
+  expect(await move([])).toEqual({ code: 4, text: expect.stringContaining('+dump +config|get +bgsave') });
+});

@@ -36,12 +36,13 @@ async function moveBesideClient({ source, target, third }: Scene, columns?: numb
   return { code, text: stdout + stderr, requests };
 }
 
-it('copies each slot by itself, since a kill leaves the deleted keys of copied slots in doubt', async () => {
+it('reads each key once, and at most two slots ahead, since a kill leaves the copied slots in doubt', async () => {
   const scene = await start();
   const { code, text, requests } = await moveBesideClient(scene);
   expect([code, await scene.target.call('DBSIZE')], text).toEqual([0, 80]);
-  expect(requests.filter(({ migrate }) => migrate === 0)).toEqual(Array(4).fill({ migrate: 0, dump: 20 }));
-  expect(requests.filter(({ migrate }) => migrate > 0)).toEqual(Array(4).fill({ migrate: 1, dump: 20 }));
+  // The last slot of a move goes by itself.
+  const pairs = requests.map(({ migrate, dump }) => `${migrate}+${dump}`);
+  expect(pairs).toEqual(['0+40', '1+20', '1+0', '1+0', '0+20', '1+0']);
 });
 
 slowIt('does not tell the progress line of throttling beside a light client', async () => {

@@ -57,7 +57,7 @@ it('A loss in scattered slots fits the screen, and its command reads them from a
   await startTrib(world(), ['backup', third.address, backup]).exited;
   await barReplica();
   const unwatch = world().network.watch((_, packet) => {
-    if (!packet.includes('MIGRATE') || !packet.includes(keyOf(90, 0))) return;
+    if (!packet.includes('MIGRATE') || !packet.includes(keyOf(60, 0))) return;
     unwatch();
     void target.crash().then(() => target.boot());
   });

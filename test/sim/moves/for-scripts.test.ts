@@ -8,7 +8,7 @@ import type { Server } from '../servers/server.ts';
 import { startTrib } from '../world/trib.ts';
 import { simulated } from '../world/vitest.ts';
 import { world } from './faults.ts';
-import { start, startWithoutCopies } from './four-slots.ts';
+import { keyOf, start, startWithoutCopies } from './four-slots.ts';
 
 async function documentOf(...words: string[]) {
   return JSON.parse((await startTrib(world(), [...words, '--json']).exited).stdout);
@@ -107,6 +107,7 @@ describe('A script', () => {
 
   it('gets the same from the library', async () => {
     const { source, third } = await start();
+    await source.call('SET', keyOf(5000, 0), 'moves late');
     const events = drain({
       seeds: third.address,
       request: () => ({ nodeId: source.id, options: defaultMoveOptions }),

@@ -132,7 +132,7 @@ it('A fix that leaves a conflict has a reason and next commands', async () => {
 it("The manual's recovery after a loss finishes the move, beside a client that writes and deletes", async () => {
   const manual = readFileSync(new URL('../../../docs/outage.md', import.meta.url), 'utf8');
   expect(manual).toMatch(
-    /1\. \*\*Copy the source's RDB.*\n2\. .*the `trib restore` command that trib prints.*\n3\. Run `trib resume HOST:PORT`/,
+    /2\. .*\*\*copy the source's RDB.*restore them from it as trib advises.*\n3\. Run `trib resume HOST:PORT`/,
   );
   const { cluster, source, target, disturb, run, barReplica, line } = await reshard();
   await barReplica();

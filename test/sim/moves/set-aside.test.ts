@@ -76,6 +76,24 @@ describe('A key whose loss no server proves', () => {
     expect((await scene.run('resume', '--forget')).text).toContain(`Kept ${printedRestore.exec(text)?.[1]}`);
   });
 
+  it('is on the disk of its master after the printed command', async () => {
+    const scene = await start({ count: 3 });
+    await restoreAsPrinted((await scene.move([], 5, () => crashTarget(scene))).text);
+    await scene.target.crash().then(() => scene.target.boot());
+    expect(await scene.target.call('DBSIZE')).toBe(80);
+  });
+
+  it('is set aside by resume --forget, which otherwise leaves no file', async () => {
+    const scene = await start({ count: 3 });
+    await scene.move([], 5, kill);
+    await world().sleep(1000);
+    await crashTarget(scene);
+    await scene.cluster.untilQuiet();
+    const { code, text } = await scene.run('resume', '--forget');
+    expect([code, filesIn(scene)], text).toEqual([0, [expect.stringMatching(/^not-put-back-.*\.rdb$/)]]);
+    expect(text).toMatch(printedRestore);
+  });
+
   it('is put back if no file can be written, and the run fails', async () => {
     const scene = await start({ count: 3 });
     mkdirSync(join(scene.stateDir, '..'), { recursive: true });
@@ -87,13 +105,13 @@ describe('A key whose loss no server proves', () => {
 });
 
 describe('A move that another machine has finished', () => {
-  async function finishElsewhere() {
+  async function finishElsewhere(...flags: string[]) {
     const scene = await start({ count: 3 });
     await scene.move([], 3, kill);
     await world().sleep(1000);
     const line = ['reshard', scene.third.address, '--range=0-3', '--to', scene.target.address, '--yes'];
     const env = { XDG_STATE_HOME: join(world().dir, 'colleague') };
-    expect(await startTrib(world(), line, { env }).exited).toMatchObject({ code: 0 });
+    expect(await startTrib(world(), [...line, ...flags], { env }).exited).toMatchObject({ code: 0 });
     const moveOthers = () => scene.run('reshard', '--range=9', '--to', scene.third.address, '--yes');
     return { ...scene, moveOthers };
   }
@@ -103,6 +121,13 @@ describe('A move that another machine has finished', () => {
     expect(await scene.run('check')).toEqual({ code: 0, text: expect.not.stringContaining('resume') });
     expect(await scene.moveOthers()).toEqual({ code: 0, text: expect.not.stringContaining('WARNING') });
     expect(filesIn(scene)).toEqual([]);
+  });
+
+  it('has its target save before the next move ends, if the other tool has not', async () => {
+    const scene = await finishElsewhere('--no-save');
+    await scene.moveOthers();
+    await scene.target.crash().then(() => scene.target.boot());
+    expect(await scene.target.call('DBSIZE')).toBe(80);
   });
 
   it.each(['resume', 'another move'])(

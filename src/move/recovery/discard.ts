@@ -1,10 +1,9 @@
-/** Ends the journal of a move that another tool or machine has finished. Its copies are the data of customers. */
+/** Ends the journal of a move that no run will continue, because it was finished elsewhere or is given up. */
 
 import { ifFailed } from '../../client/command.ts';
 import type { Topology } from '../../cluster/model/topology.ts';
 import type { Context } from '../../context/context.ts';
 import type { JournalFolder, LeftJournal } from '../journal/folder.ts';
-import type { Journal } from '../journal/journal.ts';
 import { readJournal } from '../journal/left.ts';
 import { examine } from '../verdict/examine.ts';
 import { byShards, failedAttempts, mastersOf } from '../verdict/observe-target.ts';
@@ -13,16 +12,15 @@ import { Restorer } from './put-back.ts';
 
 /**
  * Sets aside the copies of the keys that a restarted or replaced target lacks, and deletes the journal. Leaves it to a later
- * run if those keys cannot be looked up or written now. `own`: the journal of this run.
+ * run if those keys cannot be looked up or written now.
  */
-export async function discardFinished(
+export async function discardJournal(
   left: LeftJournal,
-  own: Journal,
+  folder: JournalFolder,
   topology: Topology,
   context: Context,
 ): Promise<void> {
-  const folder = own.folder as JournalFolder;
-  const journal = await readJournal(folder, [left]);
+  const journal = await readJournal(folder, [{ ...left, isFinishedElsewhere: true }]);
   const restorers: Restorer[] = [];
   const setAside = async (): Promise<boolean> => {
     const failed = await failedAttempts(journal.copyingAttempts, { journal, pool: context.pool });

@@ -1,0 +1,24 @@
+/** Keeps the copies that may be the only ones, before `resume --forget` deletes the journal that has them. */
+
+import type { Access } from '../../cli/access/connection.ts';
+import type { EarlierRun } from '../../cli/runs/meaning-of-run.ts';
+import type { TribEvent } from '../../context/events.ts';
+import { withContext } from '../../engine/with-context.ts';
+import { JournalFolder } from '../../move/journal/folder.ts';
+import { discardJournal } from '../../move/recovery/discard.ts';
+import { nodesInPlan } from '../../plan/assess.ts';
+
+/** Writes the copies of the keys that a failed target lacks into a file for `trib restore`, and yields its warnings. */
+export async function* setAsideAbsent(
+  { plan, topology }: EarlierRun,
+  stateDir: string | undefined,
+  { connection }: Access,
+): AsyncGenerator<TribEvent, void> {
+  if (topology === undefined || stateDir === undefined) return;
+  const folder = new JournalFolder(stateDir);
+  yield* withContext({ ...connection, seeds: [topology.seed] }, async function* (context) {
+    for (const left of folder.leftFor(nodesInPlan(plan)))
+      await discardJournal(left, folder, topology, context);
+    yield* [];
+  });
+}
