@@ -29,7 +29,9 @@ export async function untilOk(servers: Servers): Promise<void> {
 }
 
 /** Returns the ids of the masters, in the order of the servers. */
-export async function idsOf(servers: Servers): Promise<string[]> {
+export async function idsOf(servers: {
+  readonly nodes: readonly { readonly port: number }[];
+}): Promise<string[]> {
   const connection = await RawConnection.open(servers.nodes[0]?.port ?? 0);
   const lines = parseNodes(await connection.text('CLUSTER', 'NODES'));
   connection.close();

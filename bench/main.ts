@@ -10,6 +10,7 @@ import { durableRows } from './durable.ts';
 import { jobRows } from './jobs.ts';
 import { keysRows } from './keys.ts';
 import { largeMasterRows } from './large-master.ts';
+import { largeSlotRows } from './large-slots.ts';
 import { printHead, printRows, type Row } from './measure.ts';
 import { mixedScaleOutRows } from './mixed-scale-out.ts';
 import { networkRows } from './network.ts';
@@ -40,6 +41,7 @@ const groups: Readonly<Record<string, () => Promise<Row[]>>> = {
   atomic: atomicRows,
   redis8: redis8Rows,
   'large-master': largeMasterRows,
+  'large-slots': largeSlotRows,
   thousand: thousandNodeRows,
   sync: syncRows,
   keys: keysRows,

@@ -133,8 +133,8 @@ it('A repeated reshard continues its plan after a master has restarted', async (
 });
 
 it('A continued move succeeds if its target fails over, and the successor saves', async () => {
-  const { source, target, move, run } = await start({ range: '0-99' });
-  for (let slot = 4; slot < 100; slot++) await source.call('SET', keyOf(slot, 0), 1);
+  const { source, target, move, run } = await start({ range: '0-499' });
+  for (let slot = 4; slot < 500; slot++) await source.call('SET', keyOf(slot, 0), 1);
   await move([], 1, async (trib) => trib.kill('SIGINT'));
   const { code, text } = await move([], 1, () => target.crash());
   expect([code, text]).toEqual([0, expect.stringMatching(/Continuing the unfinished.*failed over/s)]);

@@ -123,12 +123,18 @@ describe('On a large master', () => {
     expect(timeouts.map((ms) => ms >= 1250)).toEqual([true, true]);
   });
 
-  it('the plan states its keys and bytes, and its duration if that is above a minute', async () => {
+  it('the plan states its keys and bytes, and its duration if that is above ten seconds', async () => {
     const { reshard } = await startValkey(1000);
     expect((await reshard('0-3', '--dry-run')).text).toMatch(/The plan moves 80 keys \(about [\d.]+ kB\)\./);
     const slow = ['100-399', '--dry-run', '--rate=1'] as const;
     expect((await reshard(...slow)).text).toMatch(/The plan moves 300 keys \(.*\) in roughly 5 min\./);
     const { cost } = JSON.parse((await reshard(...slow, '--json')).text);
-    expect(cost).toEqual({ of: 'move', keys: 300, bytes: expect.any(Number), durationMs: 300_000 });
+    expect(cost).toEqual({
+      of: 'move',
+      keys: 300,
+      bytes: expect.any(Number),
+      durationMs: 300_000,
+      isPaced: true,
+    });
   });
 });
