@@ -6,9 +6,11 @@ import type { Context } from '../context/context.ts';
 import { note, type TribEvent } from '../context/events.ts';
 import { minBy, sumOf } from '../core/collections.ts';
 import { roughly } from '../core/duration.ts';
+import { harmlessSlots } from '../move/migrate/open-limits.ts';
 import type { Cost } from '../plan/reports.ts';
 import type { Way } from '../plan/steps/step-kind.ts';
-import { measureSpeed, type Speed, usualSpeed } from '../survey/speed.ts';
+import { measurePingMs, usualPingMs } from '../survey/speed.ts';
+import type { Traffic } from '../throttle/client-load.ts';
 import { type Facts, type Flow, isWritten, type Server, serversOf } from './facts.ts';
 import { type LoadWatch, maxLoadOf } from './load-watch.ts';
 
@@ -23,8 +25,14 @@ const pingsForKey: Readonly<Record<Way, number>> = {
   'take-over': 6,
   promote: 0,
 };
-/** With MIGRATE, each slot is opened and closed, and one with keys needs requests of its own. */
-const ofSlot = { pings: 100, pingsIfFull: 2500, roundTripsIfFull: 1.5 };
+/** With MIGRATE, each slot is opened and closed, and one with keys needs a request of its own. */
+const [pingsForSlot, pingsForRequest] = [100, 2000];
+/** On idle masters, requests overlap and have several slots. */
+const idleShare = 0.4;
+/** Rounds count only where they are small, which is beside commands with several keys. */
+const roundTrips = { ofMove: 100, ofRequest: 2, ofRound: 6 };
+/** The time to start, check and finish a plan. */
+const fixedMs = 500;
 /** One MIGRATE has about this many keys. */
 const keysInBatch = 200;
 /** About a gigabit a second. */
@@ -32,7 +40,7 @@ const bytesPerMs = 100_000;
 /** A shorter delay is not worth a note. */
 const noticeableMs = 5000;
 /** A quicker plan is not worth the requests of a measurement. */
-const shortestMeasuredMs = 200;
+const shortestMeasuredMs = 500;
 
 interface Estimate {
   /** Undefined unless keys go from one node of the cluster to another. */
@@ -41,21 +49,38 @@ interface Estimate {
   readonly notes: readonly TribEvent[];
 }
 
+/** What decides how quickly a server moves keys. */
+interface Pace {
+  readonly pingMs: number;
+  readonly roundTripMs: number;
+  readonly traffic: Traffic;
+}
+
+const unknownPace: Pace = { pingMs: usualPingMs, roundTripMs: 0, traffic: 'none' };
+
 /** How long the flows keep a server busy. */
 type WorkMs = (server: Server, flows: readonly Flow[]) => number;
 
 export async function estimateCost(facts: Facts, loads: LoadWatch, context: Context): Promise<Estimate> {
-  const members = serversOf(facts.flows).filter(({ id }) => id !== '');
-  const speeds = new Map<Server, Speed>();
+  const paces = new Map<Server, Pace>();
   // The servers are measured in turn, because they may share a machine.
-  for (const server of members.filter((one) => workMsOn(one, facts.flows, usualSpeed) > shortestMeasuredMs))
-    speeds.set(server, await measureSpeed(context.pool.at(server), context.clock));
-  const workMs: WorkMs = (server, flows) => workMsOn(server, flows, speeds.get(server) ?? usualSpeed);
+  for (const server of serversOf(facts.flows).filter(({ id }) => id !== '')) {
+    const client = context.pool.at(server);
+    const traffic = await loads.trafficOn(server);
+    const usual = { pingMs: usualPingMs, roundTripMs: client.occupancy.roundTripMs, traffic };
+    const isLong = workMsOn(server, facts.flows, usual) > shortestMeasuredMs;
+    paces.set(server, isLong ? { ...usual, pingMs: await measurePingMs(client, context.clock) } : usual);
+  }
+  const workMs: WorkMs = (server, flows) => workMsOn(server, flows, paces.get(server) ?? unknownPace);
   const slowest = await findSlowest(facts, loads, workMs);
   const cost = costOf(facts, slowest?.durationMs ?? 0, workMs);
   if (slowest === undefined) return { cost, notes: [] };
-  const [percent, time] = [Math.round(slowest.share * 100), roughly(cost?.durationMs ?? slowest.durationMs)];
-  const message = `${slowest.name} is busy, so trib will take only ${percent}% of its time. Expect about ${time}, or more with distant nodes or an overloaded host. A higher --max-load is faster.`;
+  // The plan of a move has its time already.
+  const time =
+    cost === undefined
+      ? ` Expect about ${roughly(slowest.durationMs)}, or more with distant nodes or an overloaded host.`
+      : '';
+  const message = `${slowest.name} is busy, so trib will take only ${Math.round(slowest.share * 100)}% of its time.${time} A higher --max-load is faster.`;
   return { cost, notes: [note(message)] };
 }
 
@@ -72,8 +97,8 @@ function costOf({ plan, flows }: Facts, throttledMs: number, workMs: WorkMs): Co
     of: moves.length > 0 ? 'move' : 'copy',
     keys: sumOf(carried, ({ keys }) => keys),
     bytes: Math.round(sumOf(carried, bytesOf)),
-    durationMs: Math.round(Math.max(throttledMs, limitedMs, ...works)),
-    ...(limitedMs > Math.max(throttledMs, ...works) * 2 && { isPaced: true }),
+    durationMs: Math.round(Math.max(limitedMs, fixedMs + Math.max(throttledMs, ...works))),
+    ...(limitedMs > 2 * (fixedMs + Math.max(throttledMs, ...works)) && { isPaced: true }),
   };
 }
 
@@ -87,20 +112,24 @@ function bytesOf(flow: Flow): number {
   return isCopy(flow) && flow.source !== undefined ? memoryOf(flow.source.info).dataBytes : (flow.bytes ?? 0);
 }
 
-function workMsOn(server: Server, flows: readonly Flow[], speed: Speed): number {
+function workMsOn(server: Server, flows: readonly Flow[], pace: Pace): number {
   return sumOf(
     flows.filter(({ source, target }) => source === server || target === server),
     (flow) =>
-      flow.keys * pingsForKey[flow.way] * speed.pingMs + bytesOf(flow) / bytesPerMs + slotsMs(flow, speed),
+      flow.keys * pingsForKey[flow.way] * pace.pingMs + bytesOf(flow) / bytesPerMs + slotsMs(flow, pace),
   );
 }
 
-function slotsMs({ step, way, keys, keysBySlot }: Flow, { pingMs, roundTripMs }: Speed): number {
+function slotsMs({ step, way, keys, keysBySlot }: Flow, { pingMs, roundTripMs, traffic }: Pace): number {
   if (step.kind !== 'move-slots' || way !== 'migrate') return 0;
   const slots = countSlots(step.slots);
   const full = keysBySlot?.size ?? Math.min(keys, slots);
-  const roundTrips = ofSlot.roundTripsIfFull * (full + keys / keysInBatch);
-  return (slots * ofSlot.pings + full * ofSlot.pingsIfFull) * pingMs + roundTrips * roundTripMs;
+  const requests = (full + keys / keysInBatch) * (traffic === 'none' ? idleShare : 1);
+  const rounds = traffic === 'several keys' ? slots / harmlessSlots(slots) : 0;
+  const ownMs = (slots * pingsForSlot + (requests + rounds) * pingsForRequest) * pingMs;
+  return (
+    ownMs + (roundTrips.ofMove + requests * roundTrips.ofRequest + rounds * roundTrips.ofRound) * roundTripMs
+  );
 }
 
 /** Undefined if no master is so busy that it delays the plan noticeably. */

@@ -6,6 +6,7 @@ import type { Plan } from '../plan/plan.ts';
 import { defaultMaxLoadPercent } from '../plan/plan.ts';
 import { countMovedSlots } from '../plan/slots-of-plan.ts';
 import { infoNumber } from '../protocol/text/info.ts';
+import type { Traffic } from '../throttle/client-load.ts';
 import { Throttle } from '../throttle/throttle.ts';
 import type { Route, Server } from './facts.ts';
 import { isWritten, serversOf } from './facts.ts';
@@ -20,10 +21,15 @@ export function maxLoadOf({ options }: Plan): number {
   return (options.maxLoadPercent ?? defaultMaxLoadPercent) / 100;
 }
 
+interface Load {
+  readonly share: number;
+  readonly traffic: Traffic;
+}
+
 export class LoadWatch {
   readonly #context: Context;
   /** By node ID. */
-  readonly #shares = new Map<string, Promise<number>>();
+  readonly #loads = new Map<string, Promise<Load>>();
 
   constructor(context: Context) {
     this.#context = context;
@@ -38,20 +44,25 @@ export class LoadWatch {
     for (const server of serversOf(routes.filter(isWritten))) {
       const seemsBusy = (infoNumber(server.info, 'instantaneous_ops_per_sec') ?? 0) >= fewestOpsPerSecond;
       if (server.id !== '' && seemsBusy)
-        void this.#shares.getOrInsertComputed(server.id, () => this.#measure(server, plan));
+        void this.#loads.getOrInsertComputed(server.id, () => this.#measure(server, plan));
     }
   }
 
   /** The share of its time that trib will take, from 0 to 1. */
   async shareOn({ id }: Server): Promise<number> {
-    return (await this.#shares.get(id)) ?? 1;
+    return (await this.#loads.get(id))?.share ?? 1;
+  }
+
+  async trafficOn({ id, info }: Server): Promise<Traffic> {
+    const isUsed = (infoNumber(info, 'instantaneous_ops_per_sec') ?? 0) >= fewestOpsPerSecond / 10;
+    return (await this.#loads.get(id))?.traffic ?? (isUsed ? 'single keys' : 'none');
   }
 
   /**
    * Measures the share of time that trib will take on a master. It uses a separate throttle, because that of
    * the plan starts later.
    */
-  async #measure(server: Server, plan: Plan): Promise<number> {
+  async #measure(server: Server, plan: Plan): Promise<Load> {
     const { pool, clock } = this.#context;
     const usesSpareTime = plan.options.maxLoadPercent === undefined && countMovedSlots(plan) > 0;
     const throttle = new Throttle(
@@ -64,6 +75,6 @@ export class LoadWatch {
     await throttle.lookAt([master]);
     await delay(clock, measureMs);
     await throttle.lookAt([master]);
-    return throttle.shareOn([master]);
+    return { share: throttle.shareOn([master]), traffic: throttle.trafficOn([master]) };
   }
 }

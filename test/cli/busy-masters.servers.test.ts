@@ -81,7 +81,7 @@ describe('Beside clients', () => {
     const stop = await load(live.ports[0]);
     await until(async () => /ops_per_sec:\d{4}/.test(String(await live.call(0, 'INFO'))), 'the load');
     expect(await plan()).toMatch(
-      /is busy, so trib will take only 1% of its time. Expect about 13 s.*--max-load/,
+      / in \d+ (s |min )?to \d+ (s|min)\..*is busy, so trib will take only 1% of its time.*--max-load/s,
     );
     await stop();
   });

@@ -26,7 +26,7 @@ import { reasonOf } from '../../core/file-errors.ts';
 import { folderOfTrib } from '../../core/home-folders.ts';
 import { startIdOf, stillRuns } from '../../core/platform/processes.ts';
 import { tryParseJson } from '../../core/schema.ts';
-import { JournalFolder, type LeftJournal } from '../../move/journal/folder.ts';
+import { isSetAside, JournalFolder, type LeftJournal } from '../../move/journal/folder.ts';
 import { isFinishedElsewhere, isOfPlan } from '../../move/journal/left.ts';
 import { lossOfDamage, lossSchema, type ReportedLoss } from '../../move/journal/losses.ts';
 import { leavesJournal } from '../../move/journal/open.ts';
@@ -191,6 +191,11 @@ export class SavedPlans {
     return dir && unlessSystemError(() => readdirSync(dir))?.length ? dir : undefined;
   }
 
+  /** The files for `trib restore`, with the copies of keys that were not put back. */
+  setAsideFiles(): string[] {
+    return this.keptFiles().filter(isSetAside);
+  }
+
   /** The files with copies of keys that belong to no journal. They may be the only ones, so trib never deletes them. */
   keptFiles(): string[] {
     return this.dir === undefined ? [] : new JournalFolder(this.dir).keptFiles();
@@ -206,14 +211,16 @@ export class SavedPlans {
     });
   }
 
-  /** Deletes the journals of these nodes. Returns true if they held copies of moved keys. */
-  forgetJournalOf(nodes: readonly { readonly id: string }[]): boolean {
-    if (this.dir === undefined) return false;
-    const folder = new JournalFolder(this.dir);
-    const left = folder.leftFor(nodes);
-    folder.forget(left);
+  hasCopiesOf(nodes: readonly { readonly id: string }[]): boolean {
+    return this.#journalsOf(nodes).some(({ records }) =>
+      attemptsIn(records).some(({ engine }) => engine === 'durable'),
+    );
+  }
+
+  forgetJournalOf(nodes: readonly { readonly id: string }[]): void {
+    if (this.dir === undefined) return;
+    new JournalFolder(this.dir).forget(this.#journalsOf(nodes));
     new UnsavedFolder(this.dir).remove(nodes);
-    return left.some(({ records }) => attemptsIn(records).some(({ engine }) => engine === 'durable'));
   }
 
   /** Returns a repair plan for each cluster that has the journal of a move, but no saved plan that would use it. */

@@ -5,7 +5,8 @@ import { sumOf } from '../../core/collections.ts';
 import { outcomeIgnored } from '../../core/expected-errors.ts';
 import type { Measured } from '../../transfer/migrate/key-sizes.ts';
 import type { Portion, SizeGuard } from '../../transfer/migrate/size-guard.ts';
-import type { DrainEnds, KeysOfSlot, Listed } from './drain-ends.ts';
+import type { KeysOfSlot } from './batch-log.ts';
+import type { DrainEnds, Listed } from './drain-ends.ts';
 
 /** Lists are measured together until they have this many keys. */
 const measuredAtOnce = 1000;

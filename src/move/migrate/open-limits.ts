@@ -78,6 +78,11 @@ export function nextOfStream(
   return Math.max(underWay.length === 0 ? 1 : 0, beyond < 0 ? next.length : beyond);
 }
 
+/** How many slots of a move are open at a time beside commands with several keys. */
+export function harmlessSlots(slots: number): number {
+  return Math.min(rounds['several keys'].slots, Math.max(1, Math.floor(slots / slotsForEachOpen)));
+}
+
 /** How many of the `waiting` slots form the next round: at least one, whatever its size. */
 export function nextRound(waiting: Counted, ends: Ends, context: StepContext): number {
   const traffic = trafficOn(ends, context);
@@ -85,8 +90,7 @@ export function nextRound(waiting: Counted, ends: Ends, context: StepContext): n
   const { slots, keys } = isLight
     ? roundBesideLightLoad
     : rounds[traffic === 'none' ? 'single keys' : traffic];
-  const harmless =
-    traffic === 'several keys' ? Math.floor(countSlots(ends.step.slots) / slotsForEachOpen) : slots;
+  const harmless = traffic === 'several keys' ? harmlessSlots(countSlots(ends.step.slots)) : slots;
   const isKnown = context.guards.of(ends.target).ageMs > untilKnownMs;
   const limit = {
     slots: Math.min(slots, harmless, isKnown ? slots : Math.floor(ends.targetSlots.size / ownedForEachOpen)),

@@ -3,23 +3,30 @@
 import { ifFailed } from '../../client/command.ts';
 import type { Topology } from '../../cluster/model/topology.ts';
 import type { Context } from '../../context/context.ts';
+import { warning } from '../../context/events.ts';
+import { advice, say } from '../../core/advice.ts';
+import { counted } from '../../core/counted.ts';
+import { nameOfRef } from '../../plan/steps/step-kind.ts';
+import type { KeyCopy } from '../journal/batch-records.ts';
+import { readBatches } from '../journal/batches.ts';
 import type { JournalFolder, LeftJournal } from '../journal/folder.ts';
 import { readJournal } from '../journal/left.ts';
 import { examine } from '../verdict/examine.ts';
 import { byShards, failedAttempts, mastersOf } from '../verdict/observe-target.ts';
 import { Scene } from '../verdict/scene.ts';
 import { Restorer } from './put-back.ts';
+import { SetAside } from './set-aside.ts';
 
 /**
- * Sets aside the copies of the keys that a restarted or replaced target lacks, and deletes the journal. Leaves it to a later
- * run if those keys cannot be looked up or written now.
+ * Sets aside the copies of the keys that a restarted or replaced target lacks, and deletes the journal. Returns false, and
+ * leaves the journal, if those keys cannot be looked up or written now.
  */
 export async function discardJournal(
   left: LeftJournal,
   folder: JournalFolder,
   topology: Topology,
   context: Context,
-): Promise<void> {
+): Promise<boolean> {
   const journal = await readJournal(folder, [{ ...left, isFinishedElsewhere: true }]);
   const restorers: Restorer[] = [];
   const setAside = async (): Promise<boolean> => {
@@ -35,6 +42,38 @@ export async function discardJournal(
     for (const restorer of restorers) restorer.end();
     return true;
   };
-  if (await setAside().catch(journal.unreadable).catch(ifFailed(false))) folder.forget([left]);
+  const isDone = await setAside().catch(journal.unreadable).catch(ifFailed(false));
+  if (isDone) folder.forget([left]);
   else for (const restorer of restorers) restorer.dropFiles();
+  return isDone;
+}
+
+/** Sets aside all copies for the targets that have failed, without looking for their keys. Throws a TribError. */
+export async function setAsideUnseen(
+  left: LeftJournal,
+  folder: JournalFolder,
+  context: Context,
+): Promise<void> {
+  const { pool, random, emit } = context;
+  const journal = await readJournal(folder, [left]);
+  for (const attempts of byShards(await failedAttempts(journal.copyingAttempts, { journal, pool }))) {
+    const file = new SetAside(folder.pathOfSetAside(random.hex(8)));
+    const write = async (): Promise<void> => {
+      for (const attempt of attempts)
+        for await (const { database, keys } of readBatches(attempt, journal.batchesOf(attempt)))
+          file.add(
+            database,
+            keys.filter((key): key is KeyCopy => key.copy !== undefined),
+          );
+      if (file.count > 0) file.sync();
+    };
+    await write().catch(journal.unreadable);
+    if (file.count === 0) continue;
+    const target = nameOfRef(attempts[0].target);
+    emit(
+      warning(
+        say`trib cannot look for the moved keys on ${target}, so the copies of ${counted(file.count, 'key')} are in ${file.path}. If it returns without them: ${advice`trib restore ${file.path} ${target}`}`,
+      ),
+    );
+  }
 }

@@ -32,7 +32,6 @@ import { writeWarning } from '../../cli/views/marks.ts';
 import { writeResult } from '../../cli/views/result.ts';
 import { capital, notice, paragraph } from '../../cli/views/terminal/text.ts';
 import { unchanged } from '../../context/events.ts';
-import type { RunningJob } from '../../context/jobs/messages.ts';
 import { advice, asAlternative, asState, describeRemedy, joinText, say } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
 import { asLines } from '../../core/render.ts';
@@ -99,10 +98,7 @@ export class Resume extends TribCommand {
     if (found.length === 0) return endWithNothing(nothingFound(savedPlans, seeds.length > 0));
     if (flags.forget) {
       if (seeds.length === 0 && found.length > 1) throw severalToForget(found);
-      const accessOfRun = seeds.length === 0 ? accessFor : async () => session;
-      const jobs = await jobsBeside(found, accessOfRun);
-      await keepAbsent(found, accessOfRun, savedPlans, session);
-      return forget(found, jobs, savedPlans, session);
+      return forget(found, seeds.length === 0 ? accessFor : async () => session, savedPlans, session);
     }
     const done = found.filter((candidate) => meaningOf(candidate, savedPlans).is === 'finished');
     const reported = closeFinished(done, flags, savedPlans, session);
@@ -116,6 +112,7 @@ export class Resume extends TribCommand {
     const isAsked = !(flags.yes || approvesAll(process.env));
     if (!isAsked) refuseAbandoned(chosen, savedPlans);
     if (session.mode === 'human') session.write(headingOf(chosen, session));
+    warnOfSetAside(chosen, savedPlans, session);
     const own = hasOwnAccess(chosen.plan)
       ? await this.session(flags, ...(await clustersOf(chosen.plan)))
       : session;
@@ -190,25 +187,27 @@ function plansIn(savedPlans: SavedPlans, forgets: boolean): Unfinished[] {
   ];
 }
 
-async function keepAbsent(
+async function forget(
   found: readonly EarlierRun[],
   accessFor: (plan: Plan) => Promise<Access>,
   savedPlans: SavedPlans,
   session: Session,
 ): Promise<void> {
+  const jobs = await jobsBeside(found, accessFor);
+  const nodes = found.flatMap(({ plan }) => nodesInPlan(plan));
+  const hadCopies = savedPlans.hasCopiesOf(nodes);
+  const earlierFiles = savedPlans.setAsideFiles();
   for (const run of found.filter(({ topology }) => topology !== undefined))
     for await (const event of setAsideAbsent(run, savedPlans.dir, await accessFor(run.plan)))
       if (event.type === 'note') writeWarning(event.message, session);
-}
-
-function forget(
-  found: readonly EarlierRun[],
-  jobs: readonly RunningJob[],
-  savedPlans: SavedPlans,
-  session: Session,
-): void {
-  const hadCopies = savedPlans.forgetJournalOf(found.flatMap(({ plan }) => nodesInPlan(plan)));
+  const setAside = savedPlans.setAsideFiles().filter((file) => !earlierFiles.includes(file));
+  savedPlans.forgetJournalOf(nodes);
   for (const { file } of found) savedPlans.forget(file);
+  if (setAside.length > 0)
+    throw new TribError('failed', 'The plan is deleted, but its target has failed and may lack moved keys.', {
+      reason: 'keys-in-doubt',
+      hint: `Their copies are in ${setAside.join(' and ')}.`,
+    });
   const deleted = found.map(({ plan }) => plan.operation);
   if (session.mode === 'human')
     session.print(
@@ -227,6 +226,16 @@ function forget(
     const text = `Process ${pid} on ${host} is still running trib ${operation}. Deleting a plan does not stop it: end that process.`;
     writeWarning(text, session);
   }
+}
+
+/** The run that set these copies aside may have been a repair, so the operator may not have seen its advice. */
+function warnOfSetAside(run: EarlierRun, savedPlans: SavedPlans, session: Session): void {
+  if (savedPlans.lossesOf(run).length === 0) return;
+  for (const file of savedPlans.setAsideFiles())
+    writeWarning(
+      say`${file} has copies of absent keys. Unless you have restored them, or their master was shut down cleanly: ${advice`trib restore ${file} ${formatAddress(run.plan.seed)}`}`,
+      session,
+    );
 }
 
 function warnOfKept(savedPlans: SavedPlans, session: Session): void {

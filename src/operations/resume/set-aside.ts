@@ -5,7 +5,7 @@ import type { EarlierRun } from '../../cli/runs/meaning-of-run.ts';
 import type { TribEvent } from '../../context/events.ts';
 import { withContext } from '../../engine/with-context.ts';
 import { JournalFolder } from '../../move/journal/folder.ts';
-import { discardJournal } from '../../move/recovery/discard.ts';
+import { discardJournal, setAsideUnseen } from '../../move/recovery/discard.ts';
 import { nodesInPlan } from '../../plan/assess.ts';
 
 /** Writes the copies of the keys that a failed target lacks into a file for `trib restore`, and yields its warnings. */
@@ -18,7 +18,8 @@ export async function* setAsideAbsent(
   const folder = new JournalFolder(stateDir);
   yield* withContext({ ...connection, seeds: [topology.seed] }, async function* (context) {
     for (const left of folder.leftFor(nodesInPlan(plan)))
-      await discardJournal(left, folder, topology, context);
+      if (!(await discardJournal(left, folder, topology, context)))
+        await setAsideUnseen(left, folder, context);
     yield* [];
   });
 }

@@ -90,8 +90,32 @@ describe('A key whose loss no server proves', () => {
     await crashTarget(scene);
     await scene.cluster.untilQuiet();
     const { code, text } = await scene.run('resume', '--forget');
-    expect([code, filesIn(scene)], text).toEqual([0, [expect.stringMatching(/^not-put-back-.*\.rdb$/)]]);
+    expect([code, filesIn(scene)], text).toEqual([1, [expect.stringMatching(/^not-put-back-.*\.rdb$/)]]);
     expect(text).toMatch(printedRestore);
+  });
+
+  it('is set aside by resume --forget while its target is down', async () => {
+    const scene = await start({ count: 3 });
+    await scene.move([], 5, kill);
+    await world().sleep(1000);
+    await scene.target.crash();
+    const { code, text } = await scene.run('resume', '--forget');
+    expect(code, text).toBe(1);
+    await scene.target.boot();
+    await scene.run('fix', '--yes');
+    const words = /restore \S+\.rdb [\d.:]+/.exec(text)?.[0].split(' ') ?? [];
+    expect(await startTrib(world(), [...words, '--yes']).exited).toMatchObject({ code: 0 });
+    expect(Number(await scene.target.call('DBSIZE')) + Number(await scene.source.call('DBSIZE'))).toBe(80);
+  });
+
+  it('is named again by the resume that follows a fix', async () => {
+    const scene = await start({ count: 3 });
+    await scene.move([], 3, kill);
+    await world().sleep(1000);
+    await crashTarget(scene);
+    await scene.cluster.untilQuiet();
+    const [, file] = printedRestore.exec((await scene.run('fix', '--yes')).text) ?? [];
+    expect((await scene.run('resume', '--yes')).text).toContain(`trib restore ${file}`);
   });
 
   it('is put back if no file can be written, and the run fails', async () => {
