@@ -34,6 +34,11 @@ function reportCrash(error) {
 }
 
 module.exports = function loadProgram(name) {
+  // npm only warns if the version of Node.js does not fit.
+  if (Number.parseInt(process.versions.node, 10) < 26) {
+    process.stderr.write(`trib needs Node.js 26 or newer, and this is Node.js ${process.versions.node}.\n`);
+    process.exit(1);
+  }
   process.on('uncaughtException', reportCrash);
   const folder = process.env.NODE_DISABLE_COMPILE_CACHE ? undefined : cacheFolder();
   // The default of Node.js is in the temporary folder, which other users can write to.

@@ -37,6 +37,8 @@ const { dependencies, peerDependencies } = JSON.parse(await readFile('package.js
 const external = Object.keys({ ...dependencies, ...peerDependencies }).filter(
   (name) => !bundled.includes(name),
 );
+// It comes first in each file of the library. Older releases must be able to parse the file, so `using` is compiled away.
+const requireNode = `if (Number.parseInt(process.versions.node, 10) < 26) throw new Error('trib needs Node.js 26 or newer, and this is Node.js ' + process.versions.node + '.');`;
 const shared = {
   bundle: true,
   platform: 'node',
@@ -49,9 +51,11 @@ const api = { index: 'src/index.ts', testing: 'src/testing/index.ts' };
 const library = await build({
   ...shared,
   format: 'esm',
+  supported: { using: false },
   // redis-parser is CommonJS and needs it.
   banner: {
     js: [
+      requireNode,
       "import { createRequire as createRequireOf } from 'node:module';",
       'const require = createRequireOf(import.meta.url);',
     ].join('\n'),
@@ -62,7 +66,14 @@ const library = await build({
   chunkNames: 'chunks/[name]-[hash]',
 });
 
-await build({ ...shared, ...commonJs, entryPoints: api, outdir: `${outdir}/cjs` });
+await build({
+  ...shared,
+  ...commonJs,
+  supported: { ...commonJs.supported, using: false },
+  banner: { js: `${requireNode}\n${commonJs.banner.js}` },
+  entryPoints: api,
+  outdir: `${outdir}/cjs`,
+});
 
 // These packages are bundled, because their many small files load slowly.
 const esModules = [

@@ -48,7 +48,15 @@ export async function main(root: string): Promise<void> {
 }
 
 async function report(error: unknown, words: readonly string[]): Promise<void> {
-  await reportFailure(failureOf(error, secretsOfRun(words)), modeOfWords(words));
+  try {
+    await reportFailure(failureOf(error, secretsOfRun(words)), modeOfWords(words));
+  } catch (cause) {
+    // The messages may contain a password, since the report is what hides it.
+    process.exitCode = exitCodes.failed;
+    process.stderr.write(
+      `Unexpected error: trib has failed, and cannot report why (${Object(cause).name}).\n`,
+    );
+  }
 }
 
 /** Reports errors of timers and listeners like any other, and exits at once: the operation must not go on. */

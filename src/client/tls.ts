@@ -24,7 +24,7 @@ import type { Validity } from '../protocol/text/validity.ts';
 import { chainOf, firstToEnd } from './certificate-dates.ts';
 
 /** The contents of the PEM files, and the options of a TLS connection. */
-export interface TlsMaterial extends Pick<TlsSettings, 'verifyName'> {
+export interface TlsMaterial extends Pick<TlsSettings, 'verifyName' | 'peerNames'> {
   /** Trusted authorities. Empty: those of Node.js. */
   readonly authorities?: readonly Buffer[];
   /** Our certificate and key, for nodes that require a client certificate. */
@@ -54,11 +54,13 @@ export interface TlsSettings {
    * has signed it.
    */
   readonly verifyName?: boolean | undefined;
+  /** With `verifyName`, the certificate must have one of these names, instead of one of its node. */
+  readonly peerNames?: readonly string[] | undefined;
 }
 
 /** Throws a TribError ("usage") if the material is invalid. */
 export function tlsSettings(material: TlsMaterial): TlsSettings {
-  const { authorities = [], identity, serverName, verify = true, verifyName } = material;
+  const { authorities = [], identity, serverName, verify = true, verifyName, peerNames } = material;
   try {
     const context = createSecureContext({
       ...(authorities.length === 0 ? {} : { ca: [...authorities] }),
@@ -66,7 +68,7 @@ export function tlsSettings(material: TlsMaterial): TlsSettings {
       ciphers: cipherList(material),
       ecdhCurve: material.groups,
     });
-    return { context, authorities, serverName, verify, verifyName };
+    return { context, authorities, serverName, verify, verifyName, peerNames };
   } catch (error) {
     throw new TribError('usage', materialProblem(codeOf(error), error));
   }

@@ -36,6 +36,10 @@ export const defaultRestartTimeoutMs = 300_000;
 export interface Restarts {
   /** The latest survey, which has the present addresses. */
   topology: Topology;
+  /** The IDs of the nodes that an earlier run of the plan has restarted. */
+  readonly earlierIds: readonly string[];
+  /** The run IDs of the replicas that are known to have had a full synchronization. */
+  readonly copied: Set<string>;
   /** Applies the preflight to a failover and returns its warnings. Throws a TribError if it refuses. */
   vet(step: Failover, topology: Topology): Promise<Text[]>;
 }

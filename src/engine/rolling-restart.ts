@@ -9,6 +9,8 @@ import type { Restarts } from '../context/restart-options.ts';
 import { withFlag } from '../core/advice.ts';
 import { TribError } from '../core/errors.ts';
 import type { Plan } from '../plan/plan.ts';
+import { stepsOf } from '../plan/steps/kinds.ts';
+import { restartedNode } from '../plan/steps/restart.ts';
 import type { Inspector } from '../preflight/inspector.ts';
 import { judge, refuseObjections } from '../preflight/rules.ts';
 
@@ -23,6 +25,8 @@ export function requireRestartMeans({ steps }: Plan, { restartNode }: OperationO
 export function restartsOf(plan: Plan, topology: Topology, inspector: Inspector): Restarts {
   return {
     topology,
+    earlierIds: stepsOf(plan.steps, 'restart').flatMap((step) => restartedNode(step, topology)?.id ?? []),
+    copied: new Set(),
     async vet(step, present) {
       const results = judge(await inspector.inspect({ ...plan, steps: [step] }, present));
       refuseObjections(results, 'It was not promoted.');

@@ -1,7 +1,7 @@
 /** The operations as the library offers them: with checked options, defaults, and seeds as on the command line. */
 
 import { tlsSettings } from '../client/tls.ts';
-import { type TribEvent, warning } from '../context/events.ts';
+import type { TribEvent } from '../context/events.ts';
 import type { OperationOptions, SeededOptions } from '../context/options.ts';
 import type { ShownEvent } from '../context/shown-events.ts';
 import { hideSecrets } from '../core/secrets.ts';
@@ -35,7 +35,6 @@ import {
   replicate as runReplicate,
   type SpreadReplicasOptions,
 } from '../operations/replicate/run.ts';
-import { fewerSlots } from '../operations/reshard/plan.ts';
 import { type ReshardOptions, reshard as runReshard } from '../operations/reshard/run.ts';
 import { restart as runRestart } from '../operations/restart/run.ts';
 import { type RestoreOptions, restore as runRestore } from '../operations/restore/run.ts';
@@ -244,11 +243,7 @@ async function* reshardAsGiven(
   options: ReshardByCountOptions | ReshardByRangeOptions,
 ): AsyncGenerator<TribEvent, void> {
   const request = reshardRequest(options);
-  for await (const event of runReshard({ ...options, request: () => request })) {
-    yield event;
-    const fewer = event.type === 'planned' && event.plan.operation === 'reshard' && fewerSlots(event.plan);
-    if (fewer) yield warning(fewer);
-  }
+  yield* runReshard({ ...options, request: () => request });
 }
 
 type AnyReshard =

@@ -22,7 +22,7 @@ import { parseClients } from '../protocol/text/client-list.ts';
 import { canRewrite } from '../protocol/text/server-bugs.ts';
 import { noFailover } from '../steps/temporary-settings.ts';
 import { askSettings } from '../survey/ask-settings.ts';
-import { askRewriteRisk, type RewriteRisk } from '../survey/rewrite-risk.ts';
+import { askRewrite, type RewriteRisk, sideEffectsOf } from '../survey/rewrite-risk.ts';
 import { isHandOver, lockedOutByMove } from './applications.ts';
 import type { Flow, NewcomerFacts, SetupFacts } from './facts.ts';
 import { differencesOf, setupFor } from './newcomers.ts';
@@ -161,7 +161,11 @@ export async function askRewriteRisks(
     return step.targets.flatMap(({ node, save }) => (save === 'config' || save === 'both' ? node : []));
   });
   const answering = nodes.filter(({ id }) => nodeById(topology, id)?.view !== undefined);
-  const risks = await Promise.all(answering.map((node) => askRewriteRisk(pool.at(node))));
+  const ask = (some: readonly NodeRef[]) => Promise.all(some.map((node) => askRewrite(pool.at(node))));
+  const rewrites = await ask(answering);
+  // The step that copies a setup leaves a file alone that might not load afterwards.
+  const ofSetups = await ask(stepsOf(steps, 'copy-setup').map(({ target }) => target));
+  const risks = [...rewrites.map((rewrite) => rewrite?.risk), ...sideEffectsOf([...rewrites, ...ofSetups])];
   const isAsked = stepsOf(steps, 'set-config').some(({ name }) => name === noFailover);
   return [...risks, await askHeldReplicas(isAsked ? [] : answering, pool)].filter(
     (risk) => risk !== undefined,

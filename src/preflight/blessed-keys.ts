@@ -4,22 +4,25 @@ import { memoryOf } from '../cluster/settings/memory.ts';
 import { orWithFlag } from '../core/advice.ts';
 import { lostProtection } from '../move/lost-protection.ts';
 import { hasSource, isWritten } from './facts.ts';
+import { couldBeAtomic } from './protection.ts';
 import { type Rule, refusedUnless } from './rule.ts';
 
 export const blessedKeysRule: Rule = {
   name: 'blessed-keys',
   reason: 'data-at-risk',
-  judge: ({ flows, options }) =>
-    flows
+  judge: (facts) =>
+    facts.flows
       .filter(isWritten)
       .filter(hasSource)
-      .flatMap(({ way, source, target }) => {
-        const message = lostProtection(source.name, source.info);
-        if (message === undefined || way === 'atomic') return [];
+      .flatMap((flow) => {
+        const { way, source, target } = flow;
+        const loss = lostProtection(source.name, source.info);
+        if (loss === undefined || way === 'atomic') return [];
+        const message = couldBeAtomic(flow, facts) ? `${loss} A move with --no-durable keeps it.` : loss;
         const { evicts, limitBytes } = memoryOf(target.info);
         const mayEvict = evicts && Number.isFinite(limitBytes);
         return refusedUnless(
-          options.allowEviction === true || !mayEvict,
+          facts.options.allowEviction === true || !mayEvict,
           message,
           orWithFlag(
             'List them with BLESS SCAN 0 NO-EVICT, and add --allow-eviction. Afterwards, run BLESS SET KEY NO-EVICT for each on its new master.',

@@ -47,6 +47,7 @@ export interface Facts {
   readonly modules?: ModuleFacts;
   readonly brokenPaths?: readonly BrokenPath[];
   readonly fragileStreams?: readonly FragileStreams[];
+  readonly unreadableStreams?: readonly UnreadableStreams[];
   readonly oldLettuce?: OldLettuce | undefined;
   readonly endedSubscriptions?: readonly EndedSubscriptions[];
   readonly largeSlots?: readonly LargeSlot[];
@@ -70,6 +71,13 @@ export interface FragileStreams {
   /** "trimmed": they have consumer groups, and have lost messages. "emptied": they may have a node without entries. */
   readonly kind: 'trimmed' | 'emptied';
   readonly example?: Buffer;
+}
+
+/** A source with a stream that would crash its target. `example`: undefined if trib could not look at all of them. */
+export interface UnreadableStreams {
+  readonly source: Server;
+  readonly target: Server;
+  readonly example: Buffer | undefined;
 }
 
 /** The address of one client with Lettuce before 7, and of the node that lists it. */

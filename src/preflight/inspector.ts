@@ -56,6 +56,7 @@ import { type PlannedRoute, routesOf } from './routes.ts';
 import { dropsMsetex } from './server-bugs.ts';
 import { mayDropImport } from './serving.ts';
 import { SubscriptionFinder } from './shard-channels.ts';
+import { StreamLengths } from './stream-lengths.ts';
 import { StreamFinder } from './streams.ts';
 
 /** Keys are measured again if the data of their source has grown by this factor, and by more than a few buffers. */
@@ -71,6 +72,7 @@ export class Inspector {
   /** Measuring can take a second, so the second preflight uses the result of the first if it still holds. */
   readonly #measured = new Map<string, { readonly dataBytes: number; readonly loads: readonly Load[] }>();
   readonly #rules = new RuleFinder();
+  readonly #streamLengths = new StreamLengths();
   readonly #streams = new StreamFinder();
   readonly #lettuce = new LettuceFinder();
   readonly #subscriptions = new SubscriptionFinder();
@@ -165,6 +167,7 @@ export class Inspector {
         usersInUse: await askUsersInUse(plan, newcomers, flows, topology, this.#context),
         rewriteRisks: await askRewriteRisks(plan, topology, this.#context),
         fragileStreams: await this.#streams.find(flows, connect),
+        unreadableStreams: await this.#streamLengths.find(flows, connect),
         oldLettuce: await this.#lettuce.find(present, topology, pool),
         readReplica: await askReadReplica(present, topology, pool),
         endedSubscriptions: await this.#subscriptions.find(present, topology, pool),

@@ -18,7 +18,7 @@ export const resilienceRule: Rule = {
   name: 'resilience',
   judge({ plan, topology, outlook: { roles, minReplicas } }) {
     const before = rolesOf(topology);
-    const seeds = plan.operation === 'reshard' ? seedsOf(topology) : undefined;
+    const seeds = ['reshard', 'rebalance'].includes(plan.operation) ? seedsOf(topology) : undefined;
     const demoted = operationTraits[plan.operation].reportsDemotions ? [] : demotions(before, roles, seeds);
     const gaps = mastersLeftAlone(plan, topology).map(
       (master) =>

@@ -36,6 +36,7 @@ import { serverBugsRule } from './server-bugs.ts';
 import { masterauthRule, replicasRule, writesRule } from './serving.ts';
 import { rewriteRule, savedRule, settingRule } from './settings.ts';
 import { shardChannelsRule } from './shard-channels.ts';
+import { streamLengthsRule } from './stream-lengths.ts';
 import { streamsRule } from './streams.ts';
 
 /** @public For scripts/reason-reference.mjs. */
@@ -51,6 +52,7 @@ export const rules: readonly Rule[] = [
   atomicRule,
   compactionsRule,
   streamsRule,
+  streamLengthsRule,
   persistenceRule,
   blessedKeysRule,
   roomRule,

@@ -192,5 +192,9 @@ export const savedRule: Rule = {
 export const rewriteRule: Rule = {
   name: 'rewrite',
   judge: ({ rewriteRisks }) =>
-    rewriteRisks?.map(({ outcome, message, remedy }) => ({ outcome, message, remedies: [{ text: remedy }] })),
+    rewriteRisks?.map(({ outcome, message, remedy }) => ({
+      outcome,
+      message,
+      remedies: remedy ? [{ text: remedy }] : [],
+    })),
 };

@@ -43,13 +43,16 @@ export class StreamFinder {
     const ofFlows = flows.map(async ({ step, way, source, target, keys }): Promise<FragileStreams[]> => {
       if (step.kind !== 'move-slots' || way !== 'atomic' || keys === 0) return [];
       if (source === undefined || isBundledNode(source.info)) return [];
+      const kinds: FragileStreams['kind'][] = [];
+      if ([source, target].some(({ info }) => serverHasBug(info, 'drops-pending-entries')))
+        kinds.push('trimmed');
+      if (serverHasBug(target.info, 'rejects-empty-stream-nodes')) kinds.push('emptied');
+      if (kinds.length === 0) return [];
       const all = await this.#found.getOrInsertComputed(source.id, () =>
         search(connect(source), source.info),
       );
       const slots = SlotSet.fromRanges(step.slots);
       const moving = all?.filter(({ key }) => slots.has(keySlot(key.latin1Slice())));
-      const kinds: FragileStreams['kind'][] = ['trimmed'];
-      if (serverHasBug(target.info, 'rejects-empty-stream-nodes')) kinds.push('emptied');
       return kinds.flatMap((kind) => {
         const { isIn, mayBeOn } = signs[kind];
         if (moving === undefined) return mayBeOn(source.info) ? { source: source.name, kind } : [];
@@ -86,18 +89,38 @@ function hasRun(info: InfoFields, ...commands: readonly string[]): boolean {
   return commands.some((command) => commandStats(info).has(command));
 }
 
-async function search(client: NodeClient, info: InfoFields): Promise<Stream[] | undefined> {
+/** True if the server may have any stream. */
+export function mayHaveStreams(info: InfoFields): boolean {
+  return mayHaveGroups(info) || hasRun(info, 'xadd', 'restore', 'restore-asking');
+}
+
+function ask(client: NodeClient, commands: readonly Command[]) {
+  return client.pipeline(commands, { repeatable: true }).catch(ifFailed(undefined));
+}
+
+/** Lists the streams in the database of the client. Undefined if there are too many keys, or the server refuses. */
+export async function listStreams(client: NodeClient, info: InfoFields): Promise<Buffer[] | undefined> {
   if (infoKeyCount(info) > keysPerScan * maxScans) return undefined;
-  const ask = (commands: readonly Command[]) =>
-    client.pipeline(commands, { repeatable: true }).catch(ifFailed(undefined));
   const streams: Buffer[] = [];
   let cursor = '0';
   do {
-    const [page] = (await ask([['SCAN', cursor, 'COUNT', keysPerScan, 'TYPE', 'stream']])) ?? [];
+    const [page] = (await ask(client, [['SCAN', cursor, 'COUNT', keysPerScan, 'TYPE', 'stream']])) ?? [];
     if (!Array.isArray(page) || streams.push(...keysIn(page[1])) > maxStreams) return undefined;
     cursor = String(page[0]);
   } while (cursor !== '0');
-  const replies = streams.length === 0 ? [] : await ask(streams.map((key) => ['XINFO', 'STREAM', key]));
+  return streams;
+}
+
+async function search(client: NodeClient, info: InfoFields): Promise<Stream[] | undefined> {
+  const streams = await listStreams(client, info);
+  if (streams === undefined) return undefined;
+  const replies =
+    streams.length === 0
+      ? []
+      : await ask(
+          client,
+          streams.map((key) => ['XINFO', 'STREAM', key]),
+        );
   if (replies === undefined || !replies.every((reply) => Array.isArray(reply) || isAbsent(reply)))
     return undefined;
   return streams.map((key, index) => ({ key, fields: fieldsOf(replies[index]) }));

@@ -101,6 +101,7 @@ export async function nodesToHold(
       const canWin = isAlone || hasBug(versionOf(server), 'keeps-foreign-offset');
       if (isNew || !canWin) return 'safe';
       if (!Array.isArray(setting)) return 'unheld';
+      // "if-empty" is left as it is. It bars a replica with the offset 0, which Valkey reports until it has the new data.
       if (String(setting[1]) !== 'no') return 'safe';
       return (await maySetConfig(node, pool)) ? 'held' : 'unheld';
     }),

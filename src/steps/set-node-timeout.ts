@@ -2,14 +2,14 @@
  * Sets the node timeout of one node, both at runtime and in its configuration file, if it has one. A failed node is
  * reported and does not prevent the change on others. Source: redis-cli.c clusterManagerCommandSetTimeout.
  */
-import { asFailure, ReplyError } from '../client/command.ts';
+import { asFailure } from '../client/command.ts';
 import { untilAppendOnlyFile } from '../context/append-only-file.ts';
 import type { StepContext } from '../context/context.ts';
 import { warning } from '../context/events.ts';
+import { rewriteConfig } from '../context/rewrite-config.ts';
 import type { SetNodeTimeout } from '../plan/steps/set-node-timeout.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
 import { whyNoRewrite } from '../protocol/text/server-bugs.ts';
-import { hasNoConfigFile } from '../protocol/text/server-replies.ts';
 
 /** The reply of a node that has the timeout but no configuration file to save it. */
 export const notSaved = 'OK until the next restart: it has no configuration file';
@@ -31,9 +31,7 @@ export async function setNodeTimeout(
       emit(warning(`${formatAddress(node.address)} loses the new timeout at the next restart: ${harm}.`));
       return 'done';
     }
-    await untilAppendOnlyFile(client, context);
-    const kept = await client.callUnless(['CONFIG', 'REWRITE'], hasNoConfigFile);
-    report(true, kept instanceof ReplyError ? notSaved : 'OK');
+    report(true, (await rewriteConfig(client, () => untilAppendOnlyFile(client, context))) ? 'OK' : notSaved);
   } catch (error) {
     report(false, asFailure(error).message);
   }

@@ -3,6 +3,7 @@
  * hours. Changes nothing.
  */
 
+import { type TribEvent, warning } from '../context/events.ts';
 import { joinText } from '../core/advice.ts';
 import { counted } from '../core/counted.ts';
 import { roughly } from '../core/duration.ts';
@@ -26,9 +27,12 @@ const nothingStopped = 'No write was stopped.';
 export type Retry = <T>(read: () => Promise<T>) => Promise<T>;
 
 /** Returns the warnings. Throws a TribError ("unsafe") if there must be no cutover. */
-export async function planCutover(ends: Ends, retry: Retry): Promise<string[]> {
+export async function planCutover(ends: Ends, retry: Retry): Promise<TribEvent[]> {
   const uncopied = await checkKeys(ends, retry);
-  const unlockable = await retry(() => new SourceLock(ends.source).prepare());
+  const [lock, unlockable] = await retry(async () => {
+    const tried = new SourceLock(ends.source);
+    return [tried, await tried.prepare()] as const;
+  });
   // The preflight of the plan names all rights that the user lacks on the masters.
   refuseMasters(unlockable.filter(({ isDenied }) => !isDenied));
   const warnings = unlockable
@@ -41,7 +45,7 @@ export async function planCutover(ends: Ends, retry: Retry): Promise<string[]> {
     warnings.push(`The cutover will also stop the writes to keys that are not copied: ${uncopied}.`);
   if (ends.source.realDatabases.length === 0)
     warnings.push('The source has no keys. Check that --from names the server that your applications use.');
-  return warnings;
+  return [...warnings.map(warning), ...(await lock.foresee())];
 }
 
 /** Throws a TribError if one of these nodes is a master. */

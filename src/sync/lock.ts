@@ -7,6 +7,7 @@ import type { NodeClient, RequestOptions } from '../client/node-client.ts';
 import type { Peer } from '../client/peer.ts';
 import { changesToLock } from '../cluster/settings/write-lock.ts';
 import type { Context } from '../context/context.ts';
+import type { TribEvent } from '../context/events.ts';
 import { allEnded } from '../core/all-ended.ts';
 import { within } from '../core/clock.ts';
 import { TribError } from '../core/errors.ts';
@@ -23,7 +24,7 @@ import {
   settingsOf,
   unpause,
 } from './lock-node.ts';
-import { saveLock } from './save-lock.ts';
+import { foreseeLock, saveLock } from './save-lock.ts';
 
 const pauseForTenYears = ['CLIENT', 'PAUSE', 10 * 365 * 86_400_000, 'WRITE'];
 const lockCommands = ['config|get', 'config|set', 'client|pause', 'client|unpause'];
@@ -135,6 +136,11 @@ export class SourceLock {
       this.#onNodes(this.#askedReplicas, change),
     ]);
     return failures;
+  }
+
+  /** Says which nodes of a prepared lock will keep it after a restart. */
+  foresee(): Promise<TribEvent[]> {
+    return foreseeLock([...this.#source.shards, ...this.#askedReplicas].map((node) => this.#clientAt(node)));
   }
 
   /** Makes the lock outlast a restart of the nodes that have got it. */

@@ -4,39 +4,64 @@ import { asFailure } from '../client/command.ts';
 import type { NodeClient } from '../client/node-client.ts';
 import { untilAppendOnlyFile } from '../context/append-only-file.ts';
 import { type Context, uninterruptible } from '../context/context.ts';
-import { note, warning } from '../context/events.ts';
-import { tryRewrite } from '../context/rewrite-config.ts';
+import { note, type TribEvent, warning } from '../context/events.ts';
+import { eventOfRisk, tryRewrite } from '../context/rewrite-config.ts';
 import { shortList } from '../core/short-list.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
-import { askRewriteRisk } from '../survey/rewrite-risk.ts';
+import { whyNoRewrite } from '../protocol/text/server-bugs.ts';
+import { askRewrite, type Rewrite, sideEffectsOf } from '../survey/rewrite-risk.ts';
 import { mayAddPassword, wouldAddPassword } from './file-password.ts';
 import { lockOptions } from './lock-node.ts';
 
 const noFile = 'There is no configuration file to save the lock in.';
+const unsaved = 'The lock could not be saved:';
 const byHand = 'To save it, add min-replicas-to-write 1000000 to the configuration file.';
 
-/** Names the nodes that will forget the lock. */
+/** Says before the cutover which nodes will save the lock, and which will forget it. */
+export async function foreseeLock(clients: readonly NodeClient[]): Promise<TribEvent[]> {
+  const decisions = await Promise.all(clients.map(decide));
+  const saving = decisions.filter((one) => typeof one !== 'string');
+  const reasons = decisions.map((one) => (typeof one === 'string' ? one : undefined));
+  return [
+    ...(saving.length > 0 ? [note('The cutover saves its lock on the source with CONFIG REWRITE.')] : []),
+    ...sideEffectsOf(saving).map(eventOfRisk),
+    ...forgetting(clients, reasons),
+  ];
+}
+
+/** Saves the lock, and names the nodes whose files need it by hand. */
 export async function saveLock(clients: readonly NodeClient[], context: Context): Promise<void> {
-  const reasons = await Promise.all(
-    clients.map((client) => whyUnsaved(client, context).catch((error: unknown) => asFailure(error).message)),
-  );
-  for (const reason of new Set(reasons.filter((one) => one !== undefined))) {
+  const save = async (client: NodeClient): Promise<string | undefined> => {
+    const decision = await decide(client);
+    if (typeof decision === 'string') return decision === noFile ? undefined : decision;
+    const reason = await tryRewrite(client, () => untilAppendOnlyFile(client, uninterruptible(context)));
+    return reason && `${unsaved} ${reason}`;
+  };
+  for (const event of forgetting(clients, await Promise.all(clients.map(save)))) context.emit(event);
+}
+
+function forgetting(clients: readonly NodeClient[], reasons: readonly (string | undefined)[]): TribEvent[] {
+  return Array.from(new Set(reasons.filter((one) => one !== undefined)), (reason) => {
     const names = clients.flatMap(({ address }, at) =>
       reasons[at] === reason ? formatAddress(address) : [],
     );
     const eventOf = reason === noFile ? note : warning;
-    context.emit(eventOf(`${shortList(names.sort())} will accept writes again after a restart. ${reason}`));
-  }
+    return eventOf(`${shortList(names.sort())} will accept writes again after a restart. ${reason}`);
+  });
 }
 
-/** Rewrites the file of the node, or returns why it has not. Throws a TribError. */
-async function whyUnsaved(client: NodeClient, context: Context): Promise<string | undefined> {
-  const file = (await client.info('server', lockOptions)).get('config_file');
-  if (!file) return noFile;
-  if ((await askRewriteRisk(client)) !== undefined)
-    return `trib has not saved the lock, because CONFIG REWRITE can repeat loadmodule and user lines. ${byHand}`;
-  if (await mayAddPassword(client, file))
-    return `trib has not saved the lock, because ${wouldAddPassword} ${byHand}`;
-  const reason = await tryRewrite(client, () => untilAppendOnlyFile(client, uninterruptible(context)));
-  return reason && `The lock could not be saved: ${reason}`;
+/** Returns the rewrite that saves the lock of the node, or why there is none. */
+async function decide(client: NodeClient): Promise<Rewrite | string> {
+  try {
+    const info = await client.info('server', lockOptions);
+    const file = info.get('config_file');
+    if (!file) return noFile;
+    const rewrite = await askRewrite(client);
+    const refusal = (why: string): string => `trib does not save the lock, because ${why} ${byHand}`;
+    if (rewrite === undefined) return refusal(`${whyNoRewrite(info) ?? 'the node does not answer'}.`);
+    if (rewrite.risk !== undefined) return refusal('CONFIG REWRITE can repeat loadmodule and user lines.');
+    return (await mayAddPassword(client, file)) ? refusal(wouldAddPassword) : rewrite;
+  } catch (error) {
+    return `${unsaved} ${asFailure(error).message}`;
+  }
 }

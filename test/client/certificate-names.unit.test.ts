@@ -1,7 +1,9 @@
 /** Which names the certificate of a node may have. */
+
 import { X509Certificate } from 'node:crypto';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { CertificateNames } from '../../src/client/certificate-names.ts';
+import type { TlsSettings } from '../../src/client/tls.ts';
 import { seededRandom } from '../../src/core/random.ts';
 import { generateCertificates } from '../../src/local/certificates.ts';
 import { parseNodes } from '../../src/protocol/text/nodes.ts';
@@ -64,8 +66,11 @@ describe('A certificate', () => {
     expect([
       new CertificateNames().fits(certificate, { host, port: 7001 }, idOf(1)),
       given.fits(certificate, tunnel, idOf(1)),
-      new CertificateNames().fits(certificate, tunnel, idOf(1), host),
-    ]).toEqual([fits, fits, fits]);
+      new CertificateNames().fits(certificate, tunnel, idOf(1), { serverName: host } as TlsSettings),
+      // Expected names take the place of all others.
+      given.fits(certificate, tunnel, idOf(1), { peerNames: ['none.test', host] } as unknown as TlsSettings),
+      given.fits(certificate, tunnel, idOf(1), { peerNames: ['none.test'] } as unknown as TlsSettings),
+    ]).toEqual([fits, fits, fits, fits, false]);
   });
 
   it('of a source may not have the names of the target', () => {

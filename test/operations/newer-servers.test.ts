@@ -125,6 +125,9 @@ it('MIGRATE, verify and sync say that they leave out the protection from evictio
   const move = ['reshard', a.address, '--range', '0', '--to', b.address, '--dry-run', '--engine'];
   expectOutput(await trib([...move, 'migrate']), 0, 'protects 2 keys from eviction');
   expectOutput(await trib([...move, 'atomic']), 0, /^(?!.*from eviction)/s);
+  await textAt(a.proxy.port, 'SET', '{06S}', 'in slot 0');
+  for (const { proxy } of [a, b]) await textAt(proxy.port, 'CONFIG', 'SET', 'save', '3600 1');
+  expectOutput(await trib([...move, 'auto']), 0, /from eviction.*--no-durable keeps it/);
   await using other = await startCluster(1, { engine: 'bundled' });
   expectOutput(
     await trib(['verify', other.seed, '--from', a.address]),

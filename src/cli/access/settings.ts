@@ -26,6 +26,7 @@ const table = {
   key: { kind: 'path', source: true, redisCli: true },
   sni: { kind: 'text', source: true, redisCli: true },
   'verify-name': { kind: 'switch', source: true, redisCli: false },
+  'tls-expected-peer-name': { kind: 'text', source: false, redisCli: true },
   'tls-ciphers': { kind: 'text', source: false, redisCli: true },
   'tls-ciphersuites': { kind: 'text', source: false, redisCli: true },
   'tls-groups': { kind: 'text', source: false, redisCli: true },

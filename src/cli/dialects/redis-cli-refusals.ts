@@ -60,6 +60,11 @@ const rows: readonly Row[] = [
     text: ({ node }) => node && `[ERR] No such node ID ${node}`,
   },
   { commands: ['del-node'], reasons: ['has-slots'] },
+  {
+    commands: ['del-node'],
+    reasons: ['masters-unreachable'],
+    text: ({ node }) => node && `[ERR] Node ${node} is not empty! Reshard data away and try again.`,
+  },
   { commands: ['reshard'], reasons: ['unknown-node'], text: notAMaster },
   { commands: ['reshard'], reasons: ['not-a-master'], text: notAMaster },
   { commands: ['reshard'], reasons: ['source-is-target'] },

@@ -37,6 +37,8 @@ export const commonOptions: Readonly<Record<string, Option>> = {
   '--cert': valued('cert'),
   '--key': valued('key'),
   '--insecure': toggle('insecure'),
+  '--no-verify-hostname': toggle('no-verify-name'),
+  '--tls-expected-peer-name': valued('tls-expected-peer-name'),
   '--tls-ciphers': valued('tls-ciphers'),
   '--tls-ciphersuites': valued('tls-ciphersuites'),
   '--tls-groups': valued('tls-groups'),

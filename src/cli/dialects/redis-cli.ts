@@ -41,7 +41,9 @@ export function isRedisCli(words: readonly string[]): boolean {
     const option = optionOf(word);
     if (valuedOptions.includes(word) || option?.valued === true) at++;
     else if (word === weightOption) at += weightsBehind(words, at);
-    else if (!['-x', '-4', '-6'].includes(word) && option === undefined) return false;
+    // An unknown option may have a value, and is refused by name if a cluster command follows.
+    else if (!['-x', '-4', '-6'].includes(word) && option === undefined)
+      return Object.hasOwn(clusterCommands, words[words.indexOf('--cluster', at) + 1 || words.length] ?? '');
   }
   return false;
 }

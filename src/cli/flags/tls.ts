@@ -30,6 +30,10 @@ export const tlsFlags = inGroup('TLS', {
       'Refuse a certificate for another name; the default without --cacert, --cacertdir or --insecure.',
     allowNo: true,
   }),
+  'tls-expected-peer-name': string({
+    summary: 'Refuse a certificate that has none of these names, which spaces separate.',
+    helpValue: 'NAMES',
+  }),
   insecure: boolean({ summary: 'Accept any certificate of the nodes.' }),
   'tls-ciphers': string({ summary: 'Ciphers for TLS 1.2 and older.', helpValue: 'LIST' }),
   'tls-ciphersuites': string({ summary: 'Cipher suites for TLS 1.3.', helpValue: 'LIST' }),
@@ -42,6 +46,7 @@ const valued = [
   'cert',
   'key',
   'sni',
+  'tls-expected-peer-name',
   'tls-ciphers',
   'tls-ciphersuites',
   'tls-groups',
@@ -53,6 +58,8 @@ export function whyTlsIsWrong(flags: TlsFlags, prefix: string): string | undefin
     (flag) => flags[flag] !== undefined && flags[flag] !== false,
   );
   if (!flags.tls) return name && `${prefix}${name} needs ${prefix}tls`;
+  if (flags['tls-expected-peer-name'] !== undefined && (flags.insecure || flags['verify-name'] === false))
+    return `${prefix}tls-expected-peer-name cannot be used with ${prefix}${flags.insecure ? 'insecure' : 'no-verify-name'}`;
   if (flags.insecure && flags['verify-name'])
     return `${prefix}verify-name cannot be used with ${prefix}insecure`;
   return (flags.cert === undefined) === (flags.key === undefined)
@@ -69,6 +76,7 @@ export async function tlsOf(flags: TlsFlags, prefix = '--'): Promise<TlsSettings
   if (fault !== undefined) throw new TribError('usage', `${fault}.`);
   if (!flags.tls) return undefined;
   const { tlsSettings } = await import('../../client/tls.ts');
+  const peerNames = flags['tls-expected-peer-name']?.trim().split(/\s+/);
   return tlsSettings({
     authorities: await authoritiesOf(flags, prefix),
     identity:
@@ -78,7 +86,10 @@ export async function tlsOf(flags: TlsFlags, prefix = '--'): Promise<TlsSettings
     serverName: flags.sni,
     verify: !flags.insecure,
     // Public authorities sign certificates for anybody, so only the name identifies the right server.
-    verifyName: flags['verify-name'] ?? (!flags.insecure && (flags.cacert ?? flags.cacertdir) === undefined),
+    verifyName:
+      flags['verify-name'] ??
+      (peerNames !== undefined || (!flags.insecure && (flags.cacert ?? flags.cacertdir) === undefined)),
+    peerNames,
     ciphers: flags['tls-ciphers'],
     cipherSuites: flags['tls-ciphersuites'],
     groups: flags['tls-groups'],

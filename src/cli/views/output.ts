@@ -75,10 +75,11 @@ export interface PipeOutput {
   readonly checksQuietly?: boolean;
 }
 
-/** The numbers of replies so far, and the findings of the last check. */
+/** The numbers of replies so far, the findings of the last check, and the last plan. */
 interface Seen {
   readonly replies: { readonly ok: number; readonly failed: number };
   readonly findings: readonly Finding[];
+  readonly planned: EventOf<'planned'> | undefined;
 }
 
 interface TerminalOutput<P extends Plan> {

@@ -5,7 +5,7 @@ import { describeImpact } from '../../cluster/outages/impact.ts';
 import { outlookOf } from '../../cluster/outages/outlook.ts';
 import type { Finished, TribEvent } from '../../context/events.ts';
 import { mapWords, nothingChanged, type Text } from '../../core/advice.ts';
-import { describeStep, type Plan, type Step } from '../../plan/plan.ts';
+import { describeStep, type Step } from '../../plan/plan.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import { readerOf } from '../access/advised-access.ts';
 import type { Session } from '../session.ts';
@@ -13,7 +13,7 @@ import { checkLines } from './check-lines.ts';
 import { groupCheckLines } from './group/lines.ts';
 import { labelled } from './marks.ts';
 import { clusterInfoLines } from './node-lines.ts';
-import { linesFor, type Output, type PipeOutput, type View } from './output.ts';
+import { type EventOf, linesFor, type Output, type PipeOutput, type View } from './output.ts';
 import { stepLines } from './plan-lines.ts';
 import { capital } from './terminal/text.ts';
 
@@ -39,7 +39,7 @@ export class PipeView implements View {
   #waitsForJoin = false;
   #findings: readonly Finding[] = [];
   readonly #retries = new Set<string>();
-  #plan: Plan | undefined;
+  #planned: EventOf<'planned'> | undefined;
   /** The [OK] of an import or a restore, which is printed only after the keys were verified. */
   #success: Text[] = [];
 
@@ -61,7 +61,7 @@ export class PipeView implements View {
         if (this.#output.findings !== 'hidden') this.#print(...groupCheckLines(event.group, event.findings));
         break;
       case 'planned':
-        this.#plan = event.plan;
+        this.#planned = event;
         this.#printPlan(this.#lines.planned?.(event.plan, event.topology) ?? stepLines(event.plan));
         break;
       case 'plan-saved':
@@ -172,13 +172,17 @@ export class PipeView implements View {
     this.pause();
     if (ok) this.#print(...this.#success);
     this.#print(
-      ...(finished?.(event, { replies: this.#replies, findings: this.#findings }, this.#session) ?? []),
+      ...(finished?.(
+        event,
+        { replies: this.#replies, findings: this.#findings, planned: this.#planned },
+        this.#session,
+      ) ?? []),
     );
     if (outcome === 'done' && ok && !unchanged && success !== undefined)
       this.#print(labelled('done', success));
     if (outcome === 'declined') this.#print(nothingChanged);
     if (outcome === 'planned') {
-      if (this.#plan !== undefined && planned !== undefined) this.#print(...stepLines(this.#plan));
+      if (this.#planned !== undefined && planned !== undefined) this.#print(...stepLines(this.#planned.plan));
       this.#print('Nothing was changed: this was a dry run.');
     }
   }

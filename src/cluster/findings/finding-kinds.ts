@@ -8,7 +8,8 @@ export const findingKinds = {
   partition: 'Groups of nodes cannot reach each other.',
   'split-brain': 'Masters on different sides of a split serve the same slots.',
   'split-shard': 'A former master and its promoted replica are both masters.',
-  'shared-shard-id': 'Masters have the same shard ID, so CLUSTER SHARDS does not list all slots.',
+  'shared-shard-id':
+    'Masters have the same shard ID, so CLUSTER SHARDS omits slots, or lists two masters for them.',
   'two-clusters': 'The nodes belong to different clusters.',
   'duplicate-id': 'Two running servers have the same node ID.',
   'replica-without-master': 'A replica follows a node that is gone, or another replica.',

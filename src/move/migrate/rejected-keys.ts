@@ -14,7 +14,8 @@ import { isBusyKeyError, replyOfTarget } from '../../protocol/text/server-replie
 import { askPresence, unseen } from '../../survey/key-presence.ts';
 import { keyLines, keysOfSlots, type SlotKeys } from '../../transfer/keys-differ.ts';
 import { compareCopies } from '../../transfer/migrate/compare-copies.ts';
-import type { DrainEnds, KeysOfSlot } from './drain-ends.ts';
+import type { KeysOfSlot } from './batch-log.ts';
+import type { DrainEnds } from './drain-ends.ts';
 
 /** An ID above that of every entry. */
 const afterAllEntries = '18446744073709551615';

@@ -23,6 +23,7 @@ import { allOrStop } from '../../core/all-ended.ts';
 import { anySignal } from '../../core/any-signal.ts';
 import { counted } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
+import { isDeclined } from '../../engine/approval.ts';
 import { surveySettled } from '../../engine/settle.ts';
 import { withContext } from '../../engine/with-context.ts';
 import {
@@ -77,6 +78,7 @@ export function backup(options: BackupOptions): AsyncGenerator<TribEvent, void> 
       keys: files.reduce((sum, { keys }) => sum + keys, 0),
     });
     if (options.dryRun) return yield { ...finished('planned', []), ok: true };
+    if (await isDeclined('backup', topology, options)) return yield finished('declined', []);
     const folder = await BackupFolder.prepare(options.dir, clock);
     const stop = new AbortController();
     const signal = anySignal(stop.signal, interruption);

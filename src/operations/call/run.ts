@@ -5,7 +5,7 @@ import { asFailure, type Command, ifFailed, NotNow, type Reply, ReplyError } fro
 import type { NodeClient } from '../../client/node-client.ts';
 import type { Peer } from '../../client/peer.ts';
 import type { ClientPool } from '../../client/pool.ts';
-import { hasAddress } from '../../cluster/model/topology.ts';
+import { hasAddress, type Topology } from '../../cluster/model/topology.ts';
 import { finishedWithoutMoves, type TribEvent } from '../../context/events.ts';
 import type { SeededOptions } from '../../context/options.ts';
 import { within } from '../../core/clock.ts';
@@ -13,6 +13,7 @@ import { TribError } from '../../core/errors.ts';
 import { escapeBytes, escapedLength } from '../../core/escape.ts';
 import { enforce, limits, OverLimit } from '../../core/limits.ts';
 import { quotedInput } from '../../core/secrets.ts';
+import { isDeclined } from '../../engine/approval.ts';
 import { membersOf, withContext, withoutWaiting } from '../../engine/with-context.ts';
 import type { Address } from '../../protocol/text/addresses.ts';
 import { findMasterNamed } from '../../sentinel/find.ts';
@@ -57,9 +58,25 @@ type Replied = TribEvent & { readonly type: 'replied' };
 export function call(options: CallOptions): AsyncGenerator<TribEvent, void> {
   const exact = { ...membersOf(options), client: { ...options.client, exactIntegers: true } };
   return withContext(withoutWaiting(exact), async function* ({ pool, clock, emit, signal, elapsedMs }) {
-    const wanted = await nodesToCall(pool, options);
+    if (!groups.includes(options.only ?? 'all'))
+      throw new TribError(
+        'usage',
+        `only takes one of ${groups.join(', ')}, not ${quotedInput(options.only ?? '')}.`,
+      );
+    const cluster = await unlessSentinel(surveySeed(pool, options.seeds));
+    const wanted = await nodesToCall(pool, cluster, options);
     if (options.dryRun && !(await isHarmless(pool, wanted, options.command)))
       return yield { ...finishedWithoutMoves('call', true, elapsedMs()), outcome: 'planned', changed: false };
+    const asks = options.approve !== undefined && !(await isHarmless(pool, wanted, options.command));
+    if (
+      asks &&
+      (await isDeclined('call', cluster ?? { seed: options.seeds[0] as Address, nodes: [] }, options))
+    )
+      return yield {
+        ...finishedWithoutMoves('call', false, elapsedMs()),
+        outcome: 'declined',
+        changed: false,
+      };
     if (signal.aborted)
       return yield {
         ...finishedWithoutMoves('call', false, elapsedMs()),
@@ -104,12 +121,10 @@ interface Callee {
 
 async function nodesToCall(
   pool: ClientPool,
+  topology: Topology | undefined,
   { seeds, only = 'all', command, master, timeoutMs }: CallOptions,
 ): Promise<Callee[]> {
-  if (!groups.includes(only))
-    throw new TribError('usage', `only takes one of ${groups.join(', ')}, not ${quotedInput(only)}.`);
   const isWanted = ({ role }: { readonly role: string }): boolean => only === 'all' || only === `${role}s`;
-  const topology = await unlessSentinel(surveySeed(pool, seeds));
   if (topology !== undefined) {
     if (only === 'sentinels' || master !== undefined)
       throw new TribError('usage', '--sentinels and --master need a Sentinel as HOST:PORT.');

@@ -14,8 +14,7 @@ import { versionFrom } from '../../protocol/text/server-replies.ts';
 /** Empty if the user may not run CLUSTER MYSHARDID. */
 export async function shardIdFindings(pool: ClientPool, topology: Topology): Promise<Finding[]> {
   const masters = answeringMasters(topology).filter(
-    ({ view, slotCount }) =>
-      slotCount > 0 && view !== undefined && !view.isBundled && hasTrait(versionFrom(view), 'shard-ids'),
+    ({ view }) => view !== undefined && !view.isBundled && hasTrait(versionFrom(view), 'shard-ids'),
   );
   const ask = async (node: ClusterNode) => {
     const [reply] = await pool
@@ -25,14 +24,23 @@ export async function shardIdFindings(pool: ClientPool, topology: Topology): Pro
     return { node, shardId: Buffer.isBuffer(reply) ? String(reply) : node.id };
   };
   const shards = groupBy(await Promise.all(masters.map(ask)), ({ shardId }) => shardId);
-  return [...shards.values()].flatMap((shard) =>
-    shard.length === 1
-      ? []
-      : describe(
-          shard.map(({ node }) => node),
-          topology,
-        ),
-  );
+  return [...shards.values()].flatMap((shard) => {
+    const nodes = shard.map(({ node }) => node);
+    const holders = nodes.filter(({ slotCount }) => slotCount > 0);
+    if (holders.length > 1) return describe(holders, topology);
+    const [holder] = holders;
+    return holder
+      ? nodes.filter((node) => node !== holder).map((node) => describeSlotless(node, holder, topology))
+      : [];
+  });
+}
+
+function describeSlotless(node: ClusterNode, holder: ClusterNode, topology: Topology): Finding {
+  const [name, master] = [nameOfNode(node), nameOfNode(holder)];
+  const command = advice`trib replicate ${seedsOf(topology)} ${name} ${master}`;
+  const remedies: Remedy[] = [{ action: 'run', text: 'Make it a replica', command }];
+  const message = `${name} is a master without slots in the shard of ${master}, so CLUSTER SHARDS gives clients two masters for these slots.`;
+  return { ...finding('shared-shard-id', 'warning', message, [node, holder]), remedies, cure: remedies };
 }
 
 function describe(masters: readonly ClusterNode[], topology: Topology): Finding {

@@ -41,6 +41,18 @@ export const output: Output = {
           return undefined;
       }
     },
+    // Scripts for valkey-cli 9.1 look for these lines.
+    finished({ outcome, ok }, { planned }, session) {
+      if (session.dialect === undefined || planned === undefined || outcome !== 'done' || !ok) return [];
+      return stepsOf(planned.plan.steps, 'forget').map(({ id, name }) => {
+        const node = nodeById(planned.topology, id);
+        if (node !== undefined && node.view === undefined)
+          session.printError(
+            `>>> WARNING: Could not connect to node ${name}, unable to send CLUSTER RESET.${node.silenceKind === undefined ? ' Connection refused or failed.' : ''} ${node.silence ?? ''}`,
+          );
+        return `[OK] Node ${id} removed from the cluster.`;
+      });
+    },
     success: 'The node has left the cluster.',
   },
   terminal: {

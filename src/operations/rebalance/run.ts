@@ -17,7 +17,7 @@ import type { Context } from '../../context/context.ts';
 import { note, type TribEvent, warning } from '../../context/events.ts';
 import type { SeededOptions } from '../../context/options.ts';
 import { advice, say } from '../../core/advice.ts';
-import { groupBy } from '../../core/collections.ts';
+import { filterAsync, groupBy } from '../../core/collections.ts';
 import { TribError } from '../../core/errors.ts';
 import { escapeKey } from '../../core/escape.ts';
 import { runRequest } from '../../engine/requests/run-request.ts';
@@ -26,10 +26,14 @@ import { surveySettled } from '../../engine/settle.ts';
 import { withContext } from '../../engine/with-context.ts';
 import { slotsAboveShare } from '../../plan/hot-slots.ts';
 import type { SlotLoads } from '../../plan/pick-slots.ts';
-import { isLoadUnit, type RebalancePlan } from '../../plan/plan.ts';
+import { isLoadUnit, type RebalancePlan, type Step } from '../../plan/plan.ts';
 import { masterNow, shardsIn } from '../../plan/shards.ts';
+import { stepsOf } from '../../plan/steps/kinds.ts';
 import { nameOfRef } from '../../plan/steps/step-kind.ts';
 import { hashTagOf } from '../../protocol/slots/key-slot.ts';
+import { versionFrom } from '../../protocol/text/server-replies.ts';
+import { allowMigration, maySetConfig } from '../../steps/temporary-settings.ts';
+import { askSettings } from '../../survey/ask-settings.ts';
 import { askMemory } from '../../survey/measure-room.ts';
 import { measureSlots } from '../../survey/measure-slots.ts';
 import { nodeNamed } from '../../survey/named-node.ts';
@@ -81,7 +85,8 @@ export function rebalance(options: RebalanceOptions): AsyncGenerator<TribEvent, 
       ...request,
       thresholdPercent: by === 'slots' && hasMovedPart(start) ? 0 : thresholdPercent,
     };
-    const plan = { ...planRebalance(topology, planned, loads, memory), thresholdPercent };
+    const balanced = planRebalance(topology, planned, loads, memory);
+    const plan = { ...balanced, steps: await keepingMasters(balanced, topology, context), thresholdPercent };
     if (loads !== undefined) yield* loadNotes(plan, loads, topology, context);
     const remarks = (): TribEvent[] => (plan.steps.length === 0 ? pileUpNotes(topology) : []);
     // The result is compared with the weights only for a rebalance by slots. For other units it is compared
@@ -90,6 +95,28 @@ export function rebalance(options: RebalanceOptions): AsyncGenerator<TribEvent, 
     const wanted = by === 'slots' ? ({ operation: 'rebalance', ...shares } as const) : undefined;
     yield* runRequest({ ...start, plan, request: wanted, remarks }, context);
   });
+}
+
+/** Before Redis 7, redis-cli usually leaves an emptied master a master, and upgrade scripts count on that. */
+async function keepingMasters(
+  { shares, steps }: RebalancePlan,
+  topology: Topology,
+  { pool }: Context,
+): Promise<Step[]> {
+  const givers = stepsOf(steps, 'move-slots').map(({ source }) => source.id);
+  const emptied = shares.flatMap(({ node, weight }) =>
+    weight === 0 && givers.includes(node.id) ? node : [],
+  );
+  const pinned = await filterAsync(emptied, async (node) => {
+    const view = nodeById(topology, node.id)?.view;
+    if (view === undefined || versionFrom(view).major >= 7) return false;
+    const settings = await askSettings(pool.at(node), [allowMigration]);
+    return settings?.get(allowMigration) === 'yes' && maySetConfig(node, pool);
+  });
+  const setting = (allow: boolean): Step[] =>
+    pinned.map((node) => ({ kind: 'replica-migration', node, allow }));
+  // The last step waits until all nodes agree.
+  return [...setting(false), ...steps.slice(0, -1), ...setting(true), ...steps.slice(-1)];
 }
 
 function ignoredWeight(replica: ClusterNode, weight: number, topology: Topology): TribEvent {

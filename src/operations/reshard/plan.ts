@@ -11,7 +11,9 @@ import {
   nodeById,
   type Topology,
 } from '../../cluster/model/topology.ts';
+import { seedsOf } from '../../cluster/remedies/remedy.ts';
 import { openBetween } from '../../cluster/slots/open-slots.ts';
+import { advice, asAlternative, say } from '../../core/advice.ts';
 import { sumOf } from '../../core/collections.ts';
 import { counted } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
@@ -48,12 +50,31 @@ export function planReshard(topology: Topology, request: ReshardRequest): Reshar
   }
   const moves = sources.map((source) => ({ source, target }));
   refuseMoves(topology, moves, 'resharding');
+  if (request.roundsLikeRedisCli !== true) refuseTooMany(request.slots, sources, topology);
   const transfers = divideAmong(sources, target, request).filter(({ slots }) => slots.length > 0);
   const from =
     request.sourceIds === 'all'
       ? 'all'
       : [...new Set(request.sourceIds)].map((id) => refTo(masterWith(topology, id)));
   return { ...reshardPlan(topology, request, transfers), from };
+}
+
+function refuseTooMany(wanted: number, sources: readonly ClusterNode[], topology: Topology): void {
+  const owned = sumOf(sources, ({ slotCount }) => slotCount);
+  if (wanted <= owned) return;
+  const [only] = sources.length === 1 ? sources : [];
+  const drain = advice`trib drain ${seedsOf(topology)} ${only ? nameOfNode(only) : 'NODE'}`;
+  throw new TribError(
+    'unsafe',
+    `${only ? `${nameOfNode(only)} has` : 'The sources have'} only ${counted(owned, 'slot')}, not ${wanted}.`,
+    {
+      unchanged: true,
+      hint: [
+        `Ask for at most ${owned}.`,
+        asAlternative(say`To give all slots of a master to the others: ${drain}`),
+      ],
+    },
+  );
 }
 
 export function reshardPlan(

@@ -85,11 +85,7 @@ export async function planSync(
   for await (const message of warningsOf(step, ends)) warn(message);
   const retry: Retry = (read) => retryUnavailable(context, step.source[0] as Address, read);
   if (step.until === 'caught-up') await checkExpiries(ends, retry);
-  if (step.until === 'cutover') {
-    for (const message of await planCutover(ends, retry)) warn(message);
-    if (ends.source.shards.some(({ info }) => info.get('config_file')))
-      context.emit(note('The cutover saves its lock on the source with CONFIG REWRITE, where that is safe.'));
-  }
+  if (step.until === 'cutover') for (const event of await planCutover(ends, retry)) context.emit(event);
   if (saved?.usage) warnOfUsage(saved.usage, 'During earlier runs', context.emit);
   if (options.dryRun && step.readsStream) await watchUsage(ends, options.watchMs ?? defaultWatchMs, context);
   return { step, predecessor };

@@ -8,11 +8,13 @@ import { joinText } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
 import { expectSystemError } from '../../core/expected-errors.ts';
 import { reasonOf } from '../../core/file-errors.ts';
+import { isDeclined } from '../../engine/approval.ts';
 import { runPlan } from '../../engine/run-plan.ts';
 import { surveyTarget } from '../../engine/survey-target.ts';
 import { withContext, withStandalone } from '../../engine/with-context.ts';
 import { refuseUnwritable } from '../../plan/obstacles.ts';
 import { defaultMoveOptions, type Plan, plainPlan } from '../../plan/plan.ts';
+import type { Address } from '../../protocol/text/addresses.ts';
 import { Checkpoint, releaseCutovers } from '../../sync/checkpoint.ts';
 import { copiedTo } from '../../sync/databases.ts';
 import type { Ends } from '../../sync/ends.ts';
@@ -75,6 +77,8 @@ export function releaseSource(options: ReleaseOptions): AsyncGenerator<TribEvent
   return withContext(options, async function* (context) {
     if (options.dryRun)
       return yield { ...finishedWithoutMoves('sync', true, context.elapsedMs()), outcome: 'planned' };
+    if (await isDeclined('sync', { seed: options.source[0] as Address, nodes: [] }, options))
+      return yield { ...finishedWithoutMoves('sync', false, context.elapsedMs()), outcome: 'declined' };
     if (context.signal.aborted)
       return yield { ...finishedWithoutMoves('sync', false, context.elapsedMs()), outcome: 'interrupted' };
     const { nodes, failures, names } = await releaseNodes(options, context);

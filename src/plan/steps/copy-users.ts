@@ -24,9 +24,12 @@ export interface CopyUsers {
   readonly targets: readonly UserChanges[];
 }
 
-const aclSave = ['ACL', 'SAVE'];
-const rewrite = ['CONFIG', 'REWRITE'];
-export const saveCommands = { aclfile: [aclSave], config: [rewrite], both: [aclSave, rewrite], none: [] };
+export const savedFiles = {
+  aclfile: ['aclfile'],
+  config: ['config'],
+  both: ['aclfile', 'config'],
+  none: [],
+} as const;
 
 function byNoun(target: UserChanges): (readonly ['role' | 'user', NameChanges])[] {
   return [...(target.roles ? [['role', target.roles] as const] : []), ['user', target]];
@@ -39,7 +42,7 @@ export function commandsFor(target: UserChanges): string[] {
       // A rollback deletes what was added.
       ...(add.length + remove.length > 0 ? [`acl|del${noun}`] : []),
     ]),
-    ...saveCommands[target.save].map((command) => command.join('|').toLowerCase()),
+    ...savedFiles[target.save].map((file) => (file === 'aclfile' ? 'acl|save' : 'config|rewrite')),
   ];
 }
 

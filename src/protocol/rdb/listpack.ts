@@ -38,8 +38,34 @@ function backLengthBytes(length: number): number {
   return bytes;
 }
 
+/** The smallest listpack that can have an entry for which releases differ. */
+export const LEAST_AMBIGUOUS_BYTES = 16_383;
+
+/** At exactly these lengths, the first byte of the usual trailing length is 0, and some releases leave it out (redis#16078). */
+function isAmbiguous(length: number): boolean {
+  return length >= LEAST_AMBIGUOUS_BYTES && BACK_LENGTH_LIMITS.includes(length);
+}
+
+/** Returns the listpack with short or with usual trailing lengths. It is the same buffer if nothing differs. Throws BytesError. */
+export function withBackLengths(bytes: Buffer, areShort: boolean): Buffer {
+  const reader = new ListpackReader(bytes);
+  while (!reader.done) reader.skip();
+  const differing = reader.ambiguous.filter((at) => (bytes[at] === 0) === areShort);
+  if (differing.length === 0) return bytes;
+  const parts = differing.flatMap((at, index) => [
+    ...(areShort ? [] : [Buffer.of(0)]),
+    Buffer.of(areShort ? 0x7f : 0xff),
+    bytes.subarray(at + (areShort ? 2 : 1), differing[index + 1]),
+  ]);
+  const changed = Buffer.concat([bytes.subarray(0, differing[0]), ...parts]);
+  changed.writeUInt32LE(changed.length, 0);
+  return changed;
+}
+
 /** Reads entries in order. Throws BytesError, never EndOfInputError, because the whole listpack is already there. */
 export class ListpackReader {
+  /** Where the trailing lengths of the entries so far begin, if releases write them differently. */
+  readonly ambiguous: number[] = [];
   readonly #bytes: Buffer;
   readonly #endMark: number;
   readonly #countInHeader: number;
@@ -81,6 +107,13 @@ export class ListpackReader {
       return this.#string(at + 5, bytes.readUInt32LE(at + 1));
     }
     return String(this.#integer(first));
+  }
+
+  /** Moves past the next entry, without decoding a long one. */
+  skip(): void {
+    if (this.#first() !== STRING_32_BITS) this.text();
+    else if (this.#at + 5 > this.#endMark) throw cutOff();
+    else this.#advance(5 + this.#bytes.readUInt32LE(this.#at + 1));
   }
 
   /** Returns the next entry as an integer. Throws if it is not one. */
@@ -137,7 +170,11 @@ export class ListpackReader {
   /** Moves past an entry of `length` bytes. Throws if it ends outside the listpack or its trailing length is wrong. */
   #advance(length: number): void {
     const bytes = this.#bytes;
-    const backBytes = backLengthBytes(length);
+    let backBytes = backLengthBytes(length);
+    if (isAmbiguous(length)) {
+      this.ambiguous.push(this.#at + length);
+      if (bytes[this.#at + length] !== 0) backBytes--;
+    }
     const next = this.#at + length + backBytes;
     if (next > this.#endMark) throw cutOff();
     let rest = length;

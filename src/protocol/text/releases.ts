@@ -100,6 +100,8 @@ export type Bug =
    * 9.1.2. Assumed for Redis 8.4, which introduced that command.
    */
   | 'drops-migrating-msetex'
+  /** An atomic migration drops the pending entries of trimmed or deleted stream messages (redis#15729, valkey#4973). */
+  | 'drops-pending-entries'
   /**
    * The target of an atomic migration drops the writes that it refuses, as for min-replicas-to-write, and takes the slots
    * anyway. Observed on Redis 8.8, and assumed for every Redis with atomic migration. Valkey fails the migration.
@@ -130,6 +132,11 @@ export type Bug =
   | 'keeps-shard-id'
   /** The slow log shows the password of MIGRATE (redis#8859). Observed on Redis 6.0. */
   | 'logs-migrate-password'
+  /**
+   * A replica that starts from its snapshot applies the next writes of its master to database 0, whichever database they are
+   * for (valkey#5424). Observed on Valkey 9.1.2.
+   */
+  | 'loses-replicated-database'
   /** A node executes MSETEX for a slot that it does not own, instead of redirecting it. Observed on Valkey 9.1.2. */
   | 'never-redirects-msetex'
   /**
@@ -139,7 +146,7 @@ export type Bug =
   | 'overflows-slot-ranges'
   /**
    * Voters refuse a replica that has missed the last epoch of its master, and do not tell it that epoch (valkey#2178). Observed on
-   * Valkey 8.1.1, and assumed for all of Valkey 8.
+   * Valkey 8.1.1.
    */
   | 'refuses-outdated-replicas'
   /**
@@ -149,6 +156,12 @@ export type Bug =
   | 'rejects-empty-stream-nodes'
   /** CONFIG REWRITE removes the lines `include` and `rename-command` (redis#10761). Observed on Redis 7.0.0. */
   | 'rewrite-drops-lines'
+  /**
+   * A listpack entry of 16383, 2097151 or 268435455 bytes ends with a length that is one byte shorter than on other releases
+   * (redis#16078, valkey#4819). Each kind crashes when it reads a stream with such an entry of the other. Observed on Redis
+   * 8.8.0 and Valkey 9.1.2.
+   */
+  | 'shortens-listpack-lengths'
   /** With cluster-slot-stats-enabled, a promoted replica can fail an assertion (valkey#1912). From the release notes. */
   | 'crashes-with-slot-stats'
   /** After a manual failover, the former master keeps its pause of writes for all 10 s (redis#9676). Observed on Redis 6.2.6. */
@@ -161,8 +174,8 @@ export type Bug =
 
 interface Release {
   readonly since: readonly [major: number, minor: number];
-  /** Version of its files and DUMP payloads (RDB_VERSION in rdb.h). */
-  readonly rdb: number;
+  /** Version of its files and DUMP payloads (RDB_VERSION in rdb.h). Of a series without one, trib knows only the bugs. */
+  readonly rdb?: number;
   /** The tests run on this release. */
   readonly tested?: true;
   readonly adds?: readonly Trait[];
@@ -227,7 +240,7 @@ const releases: Readonly<Record<ServerVersion['brand'], readonly [Release, ...Re
       since: [8, 4],
       rdb: 12,
       adds: ['atomic-migration', 'hides-unowned-keys', 'keeps-imported-keys'],
-      bugs: ['drops-migrating-msetex', 'drops-refused-imports'],
+      bugs: ['drops-migrating-msetex', 'drops-pending-entries', 'drops-refused-imports'],
     },
     {
       since: [8, 6],
@@ -240,8 +253,13 @@ const releases: Readonly<Record<ServerVersion['brand'], readonly [Release, ...Re
       since: [8, 8],
       rdb: 14,
       tested: true,
-      bugs: ['rejects-empty-stream-nodes'],
-      fixes: { 'undercounts-replies': 0 },
+      bugs: ['rejects-empty-stream-nodes', 'shortens-listpack-lengths'],
+      fixes: { 'shortens-listpack-lengths': 5, 'undercounts-replies': 0 },
+    },
+    { since: [8, 10], fixes: { 'shortens-listpack-lengths': 4 } },
+    {
+      since: [8, 12],
+      fixes: { 'drops-migrating-msetex': 0, 'drops-refused-imports': 0, 'rejects-empty-stream-nodes': 0 },
     },
   ],
   valkey: [
@@ -271,29 +289,54 @@ const releases: Readonly<Record<ServerVersion['brand'], readonly [Release, ...Re
       rdb: 11,
       adds: ['elects-without-slots', 'replicates-setslot', 'slot-stats', 'takes-unclaimed-imports'],
       bugs: ['crashes-with-slot-stats', 'refuses-outdated-replicas'],
-      fixes: { 'crashes-with-slot-stats': 3, 'keeps-foreign-offset': 0 },
+      fixes: {
+        'crashes-with-slot-stats': 3,
+        'keeps-foreign-offset': 0,
+        'keeps-shard-id': 13,
+        'refuses-outdated-replicas': 5,
+      },
     },
     {
       since: [8, 1],
       rdb: 11,
       tested: true,
       adds: ['announces-epochs', 'uses-extension-4'],
-      fixes: { 'crashes-with-no-touch': 4, 'crashes-with-slot-stats': 1 },
+      fixes: { 'crashes-with-no-touch': 4, 'crashes-with-slot-stats': 1, 'refuses-outdated-replicas': 2 },
+      bugs: ['keeps-shard-id'],
     },
     {
       since: [9, 0],
       rdb: 80,
       adds: ['atomic-migration', 'keeps-imported-keys'],
-      bugs: ['hides-migration-evictions', 'overflows-slot-ranges', 'undercounts-replies'],
-      fixes: { 'overflows-slot-ranges': 5, 'keeps-shard-id': 0, 'refuses-outdated-replicas': 0 },
+      bugs: [
+        'drops-pending-entries',
+        'hides-migration-evictions',
+        'loses-replicated-database',
+        'overflows-slot-ranges',
+        'undercounts-replies',
+      ],
+      fixes: {
+        'drops-pending-entries': 9,
+        'hides-migration-evictions': 7,
+        'keeps-shard-id': 0,
+        'overflows-slot-ranges': 5,
+      },
     },
     {
       since: [9, 1],
       rdb: 80,
       tested: true,
       adds: ['gossips-zones'],
-      bugs: ['drops-migrating-msetex', 'never-redirects-msetex'],
+      bugs: ['drops-migrating-msetex', 'never-redirects-msetex', 'shortens-listpack-lengths'],
+      fixes: {
+        'drops-migrating-msetex': 5,
+        'drops-pending-entries': 5,
+        'hides-migration-evictions': 3,
+        'never-redirects-msetex': 5,
+        'shortens-listpack-lengths': 3,
+      },
     },
+    { since: [9, 2], fixes: { 'drops-pending-entries': 2 } },
   ],
 };
 
@@ -322,13 +365,23 @@ export function hasBug(version: ServerVersion, bug: Bug): boolean {
   return false;
 }
 
+/** The first release without the bug, in the series of this version or in a later one. Undefined if there is none. */
+export function releaseWithFix(version: ServerVersion, bug: Bug): ServerVersion | undefined {
+  const fixing = releases[version.brand].find(
+    (release) => compareSeries(version, release) <= 0 && release.fixes?.[bug] !== undefined,
+  );
+  if (fixing === undefined) return undefined;
+  const [major, minor] = fixing.since;
+  return { brand: version.brand, major, minor, patch: fixing.fixes?.[bug] ?? 0 };
+}
+
 /** The RDB version that the server writes, and the newest of its family that it reads. */
 export function rdbVersionOf(version: ServerVersion): number {
-  return historyOf(version)[0].rdb;
+  return historyOf(version).find(({ rdb }) => rdb !== undefined)?.rdb as number;
 }
 
 export function newestRdbVersion(brand: ServerVersion['brand']): number {
-  return Math.max(...releases[brand].map(({ rdb }) => rdb));
+  return Math.max(...releases[brand].map(({ rdb = 0 }) => rdb));
 }
 
 export function isTested(version: ServerVersion): boolean {
@@ -336,7 +389,9 @@ export function isTested(version: ServerVersion): boolean {
 }
 
 export function isNewerThanKnown(version: ServerVersion): boolean {
-  return releases[version.brand].every((release) => compareSeries(version, release) > 0);
+  return releases[version.brand].every(
+    (release) => release.rdb === undefined || compareSeries(version, release) > 0,
+  );
 }
 
 /**

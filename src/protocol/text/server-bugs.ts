@@ -34,3 +34,16 @@ export function whyNoRewrite(info: InfoFields): string | undefined {
 export function canRewrite(info: InfoFields): boolean {
   return Boolean(info.get('config_file')) && whyNoRewrite(info) === undefined;
 }
+
+/** True if the server ends some listpack entries with a shorter length, and reads only that form. */
+export function hasShortLengths(info: InfoFields): boolean {
+  return serverHasBug(info, 'shortens-listpack-lengths');
+}
+
+/** True if the target reads the listpack entries of the source. Releases that have fixed the bug read both forms. */
+export function readsLengthsOf(source: InfoFields, target: InfoFields): boolean {
+  if (hasShortLengths(source) === hasShortLengths(target) || isBundledNode(target)) return true;
+  const version = versionOf(target);
+  const [major, minor] = version.brand === 'redis' ? [8, 8] : [9, 1];
+  return !hasShortLengths(target) && (version.major - major || version.minor - minor) >= 0;
+}

@@ -17,6 +17,7 @@ import { refTo } from '../../plan/plan.ts';
 import type { Failover } from '../../plan/steps/failover.ts';
 import type { FailBack } from '../../plan/steps/restart.ts';
 import { failover } from '../failover/run.ts';
+import { copyInFull } from './full-copy.ts';
 import { type Observer, observing } from './observer.ts';
 
 /**
@@ -65,6 +66,8 @@ export function failBack(step: FailBack, context: StepContext): Promise<Outcome>
 }
 
 async function promote(replica: ClusterNode, master: ClusterNode, observer: Observer): Promise<void> {
+  // An earlier run may have restarted the replica, and have died before its full copy.
+  await copyInFull(replica, observer);
   const step: Failover = { kind: 'failover', replica: refTo(replica), master: refTo(master), way: 'manual' };
   for (const warning of await observer.context.restarts.vet(step, observer.topology)) observer.warn(warning);
   if (observer.context.signal.aborted) throw new Interrupted();

@@ -30,10 +30,12 @@ import { Interrupted, TribError, textOfError } from '../../core/errors.ts';
 import { type Restart, restartedNode } from '../../plan/steps/restart.ts';
 import { nameOfServer } from '../../protocol/text/server-replies.ts';
 import { askInfo } from '../../survey/removals.ts';
+import { copyInFull, fullCopiesFor } from './full-copy.ts';
 import { type Farewell, lastLook, refuseLoss, refuseOpenNode } from './losses.ts';
 import { type Observer, observing } from './observer.ts';
 import { handOver, whyUnfit } from './roles.ts';
 import { save } from './save.ts';
+import { askNodeSetup, refuseOtherSetup } from './unsaved-setup.ts';
 
 /** The cluster may promote a node again right after it has handed over. */
 const maxHandOvers = 3;
@@ -46,10 +48,13 @@ export function restart(step: Restart, context: StepContext): Promise<Outcome> {
     const earlier = isLone ? await askInfo(context.pool.at(observer.node)) : undefined;
     if (restartedNode(step, observer.topology) !== undefined || !(await prepare(step, observer))) {
       await untilReady(step, { keys: step.keys, isEarlier: true }, observer);
+      await copyInFull(observer.node, observer);
       return 'already';
     }
     const { topology: before, node } = observer;
     const farewell = isLone ? await lastLook(earlier, observer) : undefined;
+    const setup = await askNodeSetup(node, observer);
+    const copies = await fullCopiesFor(node, observer);
     await order(step, observer);
     if (!(await untilRestarted(step, observer))) {
       observer.context.pendingRestarts?.remove(node.id);
@@ -66,6 +71,8 @@ export function restart(step: Restart, context: StepContext): Promise<Outcome> {
       );
     }
     await untilReady(step, { keys: lastingKeys(node), farewell, isEarlier: false }, observer);
+    await copyInFull(observer.node, observer, copies);
+    await refuseOtherSetup(setup, observer);
     noteOtherSettings(node, observer);
     await observer.until((topology) => {
       refuseOtherRestarts(before, observer);

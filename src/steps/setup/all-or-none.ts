@@ -6,6 +6,7 @@ import type { Peer } from '../../client/peer.ts';
 import { untilAppendOnlyFile } from '../../context/append-only-file.ts';
 import { type Context, uninterruptible } from '../../context/context.ts';
 import { warning } from '../../context/events.ts';
+import { tryRewrite } from '../../context/rewrite-config.ts';
 import { asState, joinText, nothingChanged } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
@@ -75,17 +76,21 @@ export async function undoAll(
   context.emit(warning(made.length === 0 ? nothingChanged : 'The changes before this one were undone.'));
 }
 
+/** A file that a node is to write. */
+export interface Save {
+  readonly node: Peer;
+  readonly file: 'config' | 'aclfile';
+}
+
 /** Tries every node, then throws a TribError if one has failed. */
-export async function saveAll(
-  saves: readonly Pick<Change, 'node' | 'command'>[],
-  context: Context,
-): Promise<void> {
-  // An earlier run, or somebody else, may have just switched appendonly on.
-  const save = async ({ node, command }: (typeof saves)[number]) =>
-    (await complete({ node, startsAppendOnlyFile: command[0] === 'CONFIG' }, context)) ??
-    send(node, [command], context);
-  const failures = await Promise.all(saves.map(save));
-  const reasons = failures.flatMap((failure) => failure?.reason ?? []);
+export async function saveAll(saves: readonly Save[], context: Context): Promise<void> {
+  const save = async ({ node, file }: Save): Promise<string | undefined> => {
+    if (file === 'aclfile') return (await send(node, [['ACL', 'SAVE']], context))?.reason;
+    const client = context.pool.at(node);
+    // An earlier run, or somebody else, may have just switched appendonly on.
+    return tryRewrite(client, () => untilAppendOnlyFile(client, uninterruptible(context)));
+  };
+  const reasons = (await Promise.all(saves.map(save))).filter((reason) => reason !== undefined);
   if (reasons.length === 0) return;
   throw new TribError('failed', joinText(reasons), {
     hint: [

@@ -9,7 +9,7 @@ import { unavoidable } from '../../core/unavoidable.ts';
 import type { CopySetup } from '../../plan/steps/copy-setup.ts';
 import { nameOfRef } from '../../plan/steps/step-kind.ts';
 import { canRewrite, whyNoRewrite } from '../../protocol/text/server-bugs.ts';
-import { askRewriteRisk } from '../../survey/rewrite-risk.ts';
+import { askRewrite } from '../../survey/rewrite-risk.ts';
 import { askSetup, partsForNewcomer } from '../../survey/setups.ts';
 import { changeAllOrNone, saveAll } from './all-or-none.ts';
 import { changesOf, roleCopies } from './copy-users.ts';
@@ -54,11 +54,11 @@ export async function copySetup(step: CopySetup, context: Context): Promise<'don
 /** Returns why the node has not saved everything. */
 async function save({ hadUsers }: CopySetup, target: Setup, context: Context): Promise<string | undefined> {
   const { node, info } = target;
-  if (settingOf(target, 'aclfile')) await saveAll([{ node, command: ['ACL', 'SAVE'] }], context);
+  if (settingOf(target, 'aclfile')) await saveAll([{ node, file: 'aclfile' }], context);
   if (!canRewrite(info)) return `${whyNoRewrite(info) ?? 'It has no configuration file'}.`;
-  const risk = await askRewriteRisk(context.pool.at(node));
+  const risk = (await askRewrite(context.pool.at(node)))?.risk;
   if (risk !== undefined && (risk.outcome === 'warning' || hadUsers))
     return `${risk.message} If it has no such lines, run CONFIG REWRITE on it.`;
-  await saveAll([{ node, command: ['CONFIG', 'REWRITE'] }], context);
+  await saveAll([{ node, file: 'config' }], context);
   return undefined;
 }

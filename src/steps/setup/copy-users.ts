@@ -2,7 +2,7 @@
 import type { Command } from '../../client/command.ts';
 import { copiedRules, type Setup, userDifference } from '../../cluster/settings/setup.ts';
 import type { Context } from '../../context/context.ts';
-import { type CopyUsers, saveCommands } from '../../plan/steps/copy-users.ts';
+import { type CopyUsers, savedFiles } from '../../plan/steps/copy-users.ts';
 import {
   type Rules,
   replacingRoleRules,
@@ -38,7 +38,7 @@ export async function copyUsers(step: CopyUsers, context: Context): Promise<'don
     ...targets.flatMap(({ setup, remove }) => changesOf(remove, source, setup, context)),
     ...targets.flatMap(({ setup, roles }) => roleChanges(roles?.remove ?? [], source, setup)),
   ];
-  const saves = targets.flatMap(({ node, save }) => saveCommands[save].map((command) => ({ node, command })));
+  const saves = targets.flatMap(({ node, save }) => savedFiles[save].map((file) => ({ node, file })));
   if (await changeAllOrNone(changes, context)) await saveAll(saves, context);
   return 'done';
 }

@@ -12,7 +12,7 @@ import { rulesAbout } from '../../protocol/text/acl-rules.ts';
 import { canonicalValue, isSecretSetting, numberIn } from '../../protocol/text/directives.ts';
 import { canRewrite } from '../../protocol/text/server-bugs.ts';
 import { askSetup, partsForSetting, passwordRule } from '../../survey/setups.ts';
-import { type Change, changeAllOrNone, saveAll, undoAll } from './all-or-none.ts';
+import { type Change, changeAllOrNone, type Save, saveAll, undoAll } from './all-or-none.ts';
 
 export async function setConfig(step: SetConfig, context: Context): Promise<'done'> {
   const { name, targets, value = context.secretValue } = step;
@@ -119,10 +119,10 @@ function passwordChanges(setup: Setup, password: string): Change[] {
 }
 
 /** At a start, the default user of an aclfile overrides requirepass. */
-function savesOf(setup: Setup, name: string): Pick<Change, 'node' | 'command'>[] {
+function savesOf(setup: Setup, name: string): Save[] {
   const { node, info } = setup;
   return [
-    ...(canRewrite(info) ? [{ node, command: ['CONFIG', 'REWRITE'] }] : []),
-    ...(name === 'requirepass' && settingOf(setup, 'aclfile') ? [{ node, command: ['ACL', 'SAVE'] }] : []),
+    ...(canRewrite(info) ? [{ node, file: 'config' } as const] : []),
+    ...(name === 'requirepass' && settingOf(setup, 'aclfile') ? [{ node, file: 'aclfile' } as const] : []),
   ];
 }

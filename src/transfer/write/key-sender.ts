@@ -19,10 +19,13 @@ import { advice, say } from '../../core/advice.ts';
 import { allEnded } from '../../core/all-ended.ts';
 import { Interrupted, TribError } from '../../core/errors.ts';
 import { type Attempt, poll } from '../../core/poll.ts';
+import { hasEitherForm, withLengthForm } from '../../protocol/rdb/back-lengths.ts';
+import { unlessMalformed } from '../../protocol/rdb/malformed.ts';
 import { isExpiringHash } from '../../protocol/rdb/objects.ts';
 import { keySlot } from '../../protocol/slots/key-slot.ts';
 import type { Address } from '../../protocol/text/addresses.ts';
 import { isBulkTooLong } from '../../protocol/text/request-limit.ts';
+import { hasShortLengths } from '../../protocol/text/server-bugs.ts';
 import { isBusyKeyError, isOutOfMemory, isUnreadablePayload } from '../../protocol/text/server-replies.ts';
 import type { KeyRouter } from '../../survey/key-router.ts';
 import {
@@ -199,12 +202,26 @@ export class KeySender {
     return 0;
   }
 
+  /** Masters of one cluster can differ in the form of listpacks that they read. Throws a TribError. */
+  async #inFormOf(node: Peer, entries: readonly Entry[]): Promise<readonly Entry[]> {
+    const converted = (isShort: boolean): readonly Entry[] =>
+      entries.map((entry) => {
+        const { object } = entry;
+        const fitting = object && unlessMalformed(object, () => withLengthForm(object, isShort));
+        return fitting === object ? entry : { ...entry, object: fitting };
+      });
+    // A master can be upgraded during a sync, so it is asked each time. Few values have such an entry.
+    if (!entries.some(({ object }) => object && unlessMalformed(false, () => hasEitherForm(object))))
+      return entries;
+    return converted(hasShortLengths(await this.#context.pool.at(node).info('server')));
+  }
+
   /** `asking`: ASKING precedes each command. Throws a TribError. */
   async #write({ node, db }: Place, entries: readonly Entry[], asking: boolean): Promise<readonly Reply[]> {
     const { pool, moveOptions, guards, pace, clock, crashes } = this.#context;
     await crashes.before(pool.at(node));
     pace?.throttle.noteOwn(pool.at(node), ['UNLINK', 'PTTL']);
-    const commands = encodeEntries(entries, this.#destination, asking);
+    const commands = encodeEntries(await this.#inFormOf(node, entries), this.#destination, asking);
     let sentMs = 0;
     const transmit = (): Promise<Reply[]> => {
       sentMs = clock.monotonicMs();

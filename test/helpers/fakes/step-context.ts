@@ -61,7 +61,12 @@ export function stepContext(pool: ClientPool, given: Partial<MoveContext> = {}):
       watch: () => () => {},
       followFailure: async (step) => step,
     },
-    restarts: { topology: { seed: { host: '', port: 0 }, nodes: [] }, vet: async () => [] },
+    restarts: {
+      topology: { seed: { host: '', port: 0 }, nodes: [] },
+      earlierIds: [],
+      copied: new Set<string>(),
+      vet: async () => [],
+    },
     orphans: new Set(),
     received: new SlotSet(),
     ...given,

@@ -130,6 +130,14 @@ export const tlsRows = rowsOf('fix', [
     with: false,
   },
   {
+    flag: 'tls-expected-peer-name',
+    typed: '--tls-expected-peer-name=other.example',
+    promise: 'sends nothing to a server whose certificate lacks that name',
+    observe: async (flags) => (await connection(['--tls', cacert, ...flags])) !== undefined,
+    without: true,
+    with: false,
+  },
+  {
     flag: 'tls-ciphers',
     typed: '--tls-ciphers=ECDHE-RSA-CHACHA20-POLY1305',
     promise: 'chooses the cipher of TLS 1.2',
