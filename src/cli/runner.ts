@@ -10,7 +10,6 @@ import { JobProgress } from '../context/jobs/job-progress.ts';
 import type { SeededOptions } from '../context/options.ts';
 import { adviceKey, ownLines, paragraphsOf, type Text } from '../core/advice.ts';
 import { systemClock } from '../core/clock.ts';
-import { roughly } from '../core/duration.ts';
 import { exitCodes, TribError, textOfError } from '../core/errors.ts';
 import { remediesFor } from '../core/render.ts';
 import { outsiderWarnings } from '../engine/listed-outsiders.ts';
@@ -19,9 +18,8 @@ import type { WaitForNodesOptions } from '../engine/wait-for-nodes.ts';
 import type { LossListener } from '../move/journal/losses.ts';
 import { operationTraits } from '../plan/operation-traits.ts';
 import type { MoveOptions, Plan, Step } from '../plan/plan.ts';
-import type { Cost } from '../plan/reports.ts';
+import type { CopySetup } from '../plan/steps/copy-setup.ts';
 import { kindOf } from '../plan/steps/kinds.ts';
-import { formatAddress } from '../protocol/text/addresses.ts';
 import { Pace } from '../throttle/pace.ts';
 import { readerOf, textWithAccess } from './access/advised-access.ts';
 import { approvesAll } from './access/environment.ts';
@@ -29,7 +27,14 @@ import type { Words } from './endings/completed.ts';
 import { arrange } from './endings/ending.ts';
 import { explain } from './endings/explain.ts';
 import { withDetails, writeFailureData } from './endings/report-error.ts';
-import { commandsToContinue, type Run, reasonAndNext, wordsOfEnd, wordsOfStop } from './endings/rest.ts';
+import {
+  commandsToContinue,
+  type Run,
+  reasonAndNext,
+  wordsOfEnd,
+  wordsOfPause,
+  wordsOfStop,
+} from './endings/rest.ts';
 import { RunRecord } from './endings/run-record.ts';
 import { writeEnding, writeMessage } from './endings/write.ts';
 import { emptyPlan, writePlan } from './files/plan-store.ts';
@@ -38,13 +43,13 @@ import { Interrupts, type SignalName, signalCodes } from './process/interrupts.t
 import { PaceKeys } from './process/pace-keys.ts';
 import { tolerateLostOutput } from './process/standard-streams.ts';
 import { Asker } from './questions/ask.ts';
+import { wordsOfCopies } from './questions/copy-setup.ts';
 import { EarlierRuns } from './runs/earlier-runs.ts';
 import { KeptPace, type PacedLimits } from './runs/kept-pace.ts';
 import { type Words as RequestWords, SavedPlans, type Unfinished } from './runs/saved-plans.ts';
 import { type Session, writeCluster } from './session.ts';
-import { accountNotes } from './views/accounts.ts';
+import { HumanNotes } from './views/human-notes.ts';
 import type { Output, View } from './views/output.ts';
-import { costNotes, preflightNotes } from './views/safety-notes.ts';
 import { viewFor } from './views/view.ts';
 
 export interface Setup {
@@ -88,6 +93,7 @@ export class Runner {
   readonly #pace = new Pace(undefined, systemClock);
   readonly #keptPace = new KeptPace(this.#pace);
   readonly #progress = new JobProgress(systemClock);
+  readonly #notes: HumanNotes;
   readonly #savedPlans = new SavedPlans();
   readonly #earlierRuns = new EarlierRuns(this.#savedPlans);
   readonly #record: RunRecord;
@@ -96,7 +102,6 @@ export class Runner {
   #view: View = { show() {}, pause() {} };
   /** How long the operator took to answer. */
   #answerMs = 0;
-  #hasGivenWay = false;
   #hasSurveyed = false;
   #hasSavedPlan = false;
   /** A pipe gets them last, where a success would be read. */
@@ -108,6 +113,7 @@ export class Runner {
     const { output, flags = {}, question, asksOnlyFor, planOrigin } = setup;
     this.#session = session;
     this.#setup = setup;
+    this.#notes = new HumanNotes(session, this.#pace, this.#progress);
     this.#record = new RunRecord(planOrigin?.file, this.#savedPlans);
     this.#record.keptFile = planOrigin && this.#savedPlans.fileOf(planOrigin.file, planOrigin.plan);
     this.#run = { record: this.#record, session, texts: output.stop };
@@ -127,7 +133,11 @@ export class Runner {
     const isApproved = flags.yes || approvesAll(process.env);
     const asks = question !== undefined && !(output.alwaysAsks ? flags.yes : isApproved);
     const offers = session.canAsk && session.dialect === undefined && !isApproved && !flags['dry-run'];
-    const offer = (copies: readonly string[]) => this.#confirm(`Do you want to ${copies.join(', and ')}?`);
+    const offer = (_: unknown, copies: readonly CopySetup[]): Promise<boolean> => {
+      const words = wordsOfCopies(copies);
+      this.#view.show(note(words.reason));
+      return this.#confirm(words.question);
+    };
     this.options = {
       ...session.connection,
       client: { ...session.connection.client, openConnections, onReach: session.sides.cluster.live?.onReach },
@@ -227,7 +237,7 @@ export class Runner {
     const [session, record] = [this.#session, this.#record];
     const { finished } = record;
     if (session.mode === 'human' && this.#left !== undefined)
-      this.#writeEnding(wordsOfStop(this.#run, this.#left));
+      this.#writeEnding(wordsOfPause(this.#run, this.#left));
     else if (session.isTerminal && this.#changesCluster) this.#writeEnding(wordsOfEnd(this.#run));
     process.exitCode = exitCodeAfter(finished, this.#interrupts.exitCode);
     if (finished?.outcome === 'done') this.#removePlan();
@@ -293,12 +303,10 @@ export class Runner {
 
   /** Adds what only the command line knows, and words some events as notes for people. */
   #toShow(event: TribEvent): TribEvent[] {
-    if (event.type === 'planned')
-      return [
-        { ...event, plan: this.#withProfiles(event.plan) },
-        ...this.#paceNotes(event.plan),
-        ...this.#costNotes(event.cost),
-      ];
+    if (event.type === 'planned') {
+      this.#notes.cost = event.cost;
+      return [{ ...event, plan: this.#withProfiles(event.plan) }, ...this.#paceNotes(event.plan)];
+    }
     if (event.type === 'interrupted') {
       this.#left = event.left;
       return [{ ...event, continueWith: commandsToContinue(this.#run, event.left) }];
@@ -314,29 +322,17 @@ export class Runner {
           ? { ...event, ...reasonAndNext(this.#run, event) }
           : event,
       ];
-    if (event.type === 'preflight') return preflightNotes(event, this.options.dryRun === true, this.#session);
-    if (event.type === 'accounted') {
-      if (event.doubt !== undefined) this.#doubts.push(...paragraphsOf(event.doubt));
-      return this.#session.isTerminal ? [] : accountNotes(event);
-    }
-    if (this.#hasGivenWay) return [event];
-    const { throttle, limits } = this.#pace;
-    // A light load costs little time, so the progress line must not blame it for a slow run.
-    if (throttle.slowedOn.length === 0) return event.type === 'giving-way' ? [] : [event];
-    this.#hasGivenWay = true;
-    const { maxLoadPercent } = limits;
-    const throttled = { type: 'giving-way', nodes: throttle.givesWayOn, maxLoadPercent } as const;
-    return [note(givingWay(this.#pace, this.#progress)), throttled, event];
+    if (event.type === 'accounted' && event.doubt !== undefined)
+      this.#doubts.push(...paragraphsOf(event.doubt));
+    return this.#notes.toShow(event, {
+      isDry: this.options.dryRun === true,
+      hasMoved: this.#record.hasMoved,
+    });
   }
 
   #paceNotes({ steps }: Plan): TribEvent[] {
     const text = this.#keptPace.note;
     return text !== undefined && steps.some((step) => kindOf(step).pacing !== 'none') ? [note(text)] : [];
-  }
-
-  /** The view of a terminal states the cost itself. */
-  #costNotes(cost: Cost | undefined): TribEvent[] {
-    return this.#session.mode === 'human' && !this.#session.isTerminal ? costNotes(cost) : [];
   }
 
   /** Once, above the first plan. */
@@ -425,11 +421,6 @@ async function* unlessNothingToDo(
     if (!(error instanceof NothingToDo)) throw error;
     for (const event of unchanged(error.operation, error.message, 0)) yield outcome.saw(event);
   }
-}
-
-function givingWay({ throttle, limits }: Pace, { leftMs }: JobProgress): string {
-  const left = leftMs === undefined ? '' : ` About ${roughly(leftMs)} left.`;
-  return `Throttling to leave time for the clients of ${throttle.slowedOn.map(formatAddress).join(', ')}: trib takes at most ${limits.maxLoadPercent}% of a busy master's time (--max-load).${left}`;
 }
 
 function cannotKeep(dir: string | undefined, reason: string): string {

@@ -47,6 +47,8 @@ export class Directory {
   readonly replaced = new Set<string>();
   /** The IDs of nodes to which the running plan moves no keys. Without slots, they have none. */
   readonly nonTargets = new Set<string>();
+  /** False while all nodes that have answered are bundled ones, which usually hold the data of a test. */
+  hasRealServers = false;
   readonly #shared = new Set<string>();
   readonly #clusters = new Map<string, ReadonlySet<string>>();
   readonly #liveness = new Map<string, Liveness>();

@@ -173,6 +173,10 @@ export type TribEvent =
       readonly revivedSlots?: readonly SlotRange[];
       /** Set if this many keys were put back from their copies, which lack later writes. */
       readonly putBack?: number;
+      /** @internal Set if this target has not saved the moved keys. */
+      readonly unsaved?: Address;
+      /** @internal Set if a temporary setting of the plan is still in effect. */
+      readonly leavesSetting?: true;
       /** Set if a master of the plan has restarted without a loss that trib could find. */
       readonly restarted?: Address;
       /** Set if a master of the plan has been replaced. */
@@ -344,7 +348,7 @@ export function note(message: Text): TribEvent {
 }
 
 /** Do not use this for a risk to data or a password, unless it is `unavoidable`: see `warningIfAccepted`. */
-export function warning(message: Text): TribEvent {
+export function warning(message: Text): Extract<TribEvent, { type: 'note' }> {
   return { type: 'note', severity: 'warning', message };
 }
 

@@ -7,6 +7,7 @@ import type { Zones } from '../cluster/model/zones.ts';
 import type { Clock } from '../core/clock.ts';
 import type { Random } from '../core/random.ts';
 import type { Plan, SafetyOptions } from '../plan/plan.ts';
+import type { CopySetup } from '../plan/steps/copy-setup.ts';
 import type { Address, Credentials } from '../protocol/text/addresses.ts';
 import type { Pace } from '../throttle/pace.ts';
 import type { RestartMeans } from './restart-options.ts';
@@ -41,7 +42,10 @@ export interface OperationOptions extends SafetyOptions, RestartMeans {
    * Copy the users and settings of the cluster to joining nodes. A function gets a description of each copy,
    * and decides.
    */
-  readonly copySetup?: boolean | ((copies: readonly string[]) => Promise<boolean>) | undefined;
+  readonly copySetup?:
+    | boolean
+    | ((copies: readonly string[], steps: readonly CopySetup[]) => Promise<boolean>)
+    | undefined;
   /** For a plan that changes a secret setting: the new value, which no plan contains. */
   readonly secretValue?: string | undefined;
   /** Plan the operation, and stop before the first change. */
@@ -54,9 +58,8 @@ export interface OperationOptions extends SafetyOptions, RestartMeans {
    */
   readonly savePlan?: ((plan: Plan) => Promise<string | undefined>) | undefined;
   /**
-   * The folder where a move records what it has sent, so that a later `fix` or `apply` can report lost keys.
-   * Without it, the copies of moved keys stay in memory. Default: none, but with `durable` the folder that the
-   * commands use.
+   * The folder where a move keeps the copies of its keys, and records what it has sent. Default: the folder that the
+   * commands use. If all nodes are bundled, the copies stay in memory, unless `durable` is set.
    */
   readonly journalDir?: string | undefined;
   /**

@@ -88,8 +88,10 @@ export function shownEvent(event: TribEvent): ShownEvent {
       return { ...event, results: event.results.map(shownResult) };
     case 'accounted':
       return shownAccount(event);
-    case 'note':
-      return { ...event, message: rendered(event.message) };
+    case 'note': {
+      const { unsaved: _, leavesSetting: __, ...shown } = event;
+      return { ...shown, message: rendered(event.message) };
+    }
     default:
       return event;
   }
@@ -139,7 +141,8 @@ export function shownResult({
 
 export function shownAccount<T extends Account>({
   doubt,
+  isPlain: _,
   ...account
-}: T): Omit<T, 'doubt'> & Pick<ShownAccount, 'doubt'> {
+}: T): Omit<T, 'doubt' | 'isPlain'> & Pick<ShownAccount, 'doubt'> {
   return { ...account, ...(doubt !== undefined && { doubt: rendered(doubt) }) };
 }

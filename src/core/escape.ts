@@ -49,11 +49,11 @@ export function unescapeKey(text: string): Buffer {
   return Buffer.from(latin1.replace(/\\(?:\\|x([\da-fA-F]{2}))/g, byteOf), 'latin1');
 }
 
-/** Text with its control characters as \xNN; tabs and line ends are kept. */
+/** Text with its control characters as \xNN, and those that reorder a line as \uNNNN. Tabs and line ends are kept. */
 export function escapeControls(text: string): string {
   return text.replace(
     // biome-ignore lint/suspicious/noControlCharactersInRegex: these are what is escaped
-    /[\u0000-\u0008\u000b-\u001f\u007f-\u009f]/g,
+    /[\u0000-\u0008\u000b-\u001f\u007f-\u009f\p{Bidi_Control}]/gu,
     asHex,
   );
 }
@@ -64,7 +64,8 @@ export function escapeLineEnds(text: string): string {
 }
 
 function asHex(character: string): string {
-  return `\\x${character.charCodeAt(0).toString(16).padStart(2, '0')}`;
+  const code = character.charCodeAt(0).toString(16);
+  return code.length > 2 ? `\\u${code.padStart(4, '0')}` : `\\x${code.padStart(2, '0')}`;
 }
 
 /** JSON.stringify escapes the other control characters itself. */

@@ -38,7 +38,8 @@ async function approvedCopies(facts: Facts, { copySetup }: Context): Promise<Cop
     facts.plan.newNodes?.some(({ node, copiesSetup }) => node.id === target.id && copiesSetup),
   );
   if (approved.length === copies.length) return copies;
-  const agrees = typeof copySetup === 'function' ? await copySetup(copies.map(describeStep)) : copySetup;
+  const agrees =
+    typeof copySetup === 'function' ? await copySetup(copies.map(describeStep), copies) : copySetup;
   return agrees ? copies : approved;
 }
 

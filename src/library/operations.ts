@@ -1,11 +1,7 @@
-/** The operations as the library offers them: with checked options, defaults, and seeds as on the command line. */
+/** The operations as the library offers them. */
 
-import { tlsSettings } from '../client/tls.ts';
 import type { TribEvent } from '../context/events.ts';
-import type { OperationOptions, SeededOptions } from '../context/options.ts';
-import type { ShownEvent } from '../context/shown-events.ts';
-import { hideSecrets } from '../core/secrets.ts';
-import type { Selection } from '../core/selection.ts';
+import type { SeededOptions } from '../context/options.ts';
 import { membersOf } from '../engine/with-context.ts';
 import { aclDiff as runAclDiff, aclSync as runAclSync } from '../operations/acl/run.ts';
 import { type AddNodeOptions, addNode as runAddNode } from '../operations/add-node/run.ts';
@@ -52,14 +48,9 @@ import {
 import type { VerifyOptions } from '../operations/verify/run.ts';
 import { verify as runVerify } from '../operations/verify/run.ts';
 import { wait as runWait } from '../operations/wait/run.ts';
-import { type Address, chosenDatabase, type Endpoint, parseEndpoints } from '../protocol/text/addresses.ts';
-import { targetDatabase } from '../transfer/live/slash-zero.ts';
-import { awaitable, type Operation } from './awaitable.ts';
 import {
-  type Findings,
   ofBackup,
   ofCall,
-  ofChange,
   ofCheck,
   ofExport,
   ofKeys,
@@ -67,15 +58,38 @@ import {
   ofSurvey,
   ofSync,
   ofWait,
-  type Planned,
   reportIn,
 } from './findings.ts';
-import { checkNames, type KnownOption } from './names.ts';
-import { withOptionHints } from './option-hints.ts';
-import { isRecord, refuseWrong, type Schemas, schemas } from './options.ts';
+import type {
+  AddNodeFlags,
+  CommonFlags,
+  CreateFlags,
+  DelNodeFlags,
+  DrainFlags,
+  Duration,
+  FailoverFlags,
+  FixFlags,
+  MeasureFlags,
+  Member,
+  MoveFlags,
+  PlanFlags,
+  RateFlags,
+  RebalanceFlags,
+  ReplaceFlags,
+  RestartFlags,
+  RestoreFlags,
+  RoleFlags,
+  ScaleFlags,
+  Server,
+  Servers,
+  SourceFlags,
+  SyncFlags,
+  Taking,
+  VerifyFlags,
+  WaitFlags,
+} from './flag-types.ts';
 import {
   addNodeRequest,
-  checkedRequest,
   type GivenAddNode,
   type GivenRebalance,
   type ReshardByCountOptions,
@@ -83,123 +97,22 @@ import {
   rebalanceRequest,
   reshardRequest,
 } from './requests.ts';
-import { type Result, ResultCollector } from './result.ts';
 
-type Seeds = string | readonly (Address | string)[];
-type WithSeeds<Options> = Omit<Options, 'seeds'> & {
-  /**
-   * Nodes of the cluster, tried in order: "host:port", URLs such as "rediss://host:port", or `{ host, port
-   * }`.
-   */
-  readonly seeds: Seeds;
-};
-type Source<Options> = (options: Options) => AsyncGenerator<TribEvent, void>;
-type Change = Operation<Result<Planned>>;
-type PublicOperation<Options, Found = Planned> = (options: Options) => Operation<Result<Found>>;
-
-/** The options take precedence over the password and scheme of a URL. */
-function withSeeds<Options extends SeededOptions>(operation: Source<Options>): Source<WithSeeds<Options>> {
-  return async function* (options) {
-    const given = [options.seeds]
-      .flat()
-      .flatMap((seed): (Address & Partial<Endpoint>)[] =>
-        typeof seed === 'string' ? parseEndpoints([seed]) : [{ host: seed.host, port: seed.port }],
-      );
-    const parsed: SeededOptions = {
-      seeds: given.map(({ host, port }) => ({ host, port })),
-      credentials: options.credentials ?? given.find((seed) => seed.credentials)?.credentials,
-      tls: options.tls ?? (given.some((seed) => seed.tls) ? tlsSettings({ verifyName: true }) : undefined),
-    };
-    const logins = given.map((seed) => seed.credentials);
-    yield* hiding(logins, operation, { ...membersOf(options), ...parsed } as Options);
-  };
-}
-
-function inDatabaseOfUrl<Options extends { readonly seeds: unknown; readonly database?: number | undefined }>(
-  operation: Source<Options>,
-): Source<Options> {
-  return async function* (options) {
-    const database = chosenDatabase(urlsIn(options.seeds), options.database);
-    yield* operation({ ...membersOf(options), database });
-  };
-}
-
-/** Copies into the database that a URL of the target names, as the commands do. */
-function toDatabaseOfUrl<Options extends Selection & { readonly seeds: unknown }>(
-  operation: Source<Options>,
-): Source<Options> {
-  return async function* (options) {
-    const urls = urlsIn(options.seeds);
-    const toDb = targetDatabase(chosenDatabase(urls, options.toDb), options) ?? options.toDb;
-    yield* operation({ ...membersOf(options), toDb, namesZero: chosenDatabase(urls, undefined) === 0 });
-  };
-}
-
-function urlsIn(seeds: unknown): string[] {
-  return [seeds].flat().filter((seed) => typeof seed === 'string');
-}
-
-/** Only the command line gives these options. The library refuses them, and its declarations leave them out. */
-type Hook = 'appliesLater' | 'judge' | 'pendingRestarts' | 'printLines' | 'recoversAll' | 'waitsForSeed';
-
-/**
- * Wraps an operation so that it refuses wrong options, and keeps their passwords out of messages. A call does not
- * compile if the operation has an option without a schema.
- */
-function checked<Options extends OperationOptions, Found = Planned>(
-  name: keyof Schemas['operations'],
-  operation: Source<Options> & NoInfer<Record<Exclude<keyof Options, KnownOption | Hook>, 'has no schema'>>,
-  findings = ofChange as Findings<Found>,
-): PublicOperation<Options, Found> {
-  async function* run(options: Options, show: (event: TribEvent) => ShownEvent) {
-    const all = schemas();
-    if (isRecord(options)) checkNames(options, all.operations[name], all);
-    refuseWrong(options, { ...all.operations[name], ...all.common }, 'options');
-    refuseWrong(Reflect.get(options, 'moveOptions') ?? {}, all.move, 'options');
-    const { credentials, sourceCredentials, client, secretValue } = options;
-    const logins = [credentials, sourceCredentials, client?.credentials, client?.proxy, client?.sourceProxy];
-    try {
-      for await (const event of hiding([...logins, { password: secretValue }], operation, options))
-        yield show(event);
-    } catch (error) {
-      throw withOptionHints(error);
-    }
-  }
-  return (options) => {
-    const collector = new ResultCollector(findings);
-    return awaitable(
-      (isIterated) => run(options, (event) => collector.saw(event, isIterated)),
-      () => collector.result(Boolean(options.dryRun)),
-    );
-  };
-}
-
-async function* hiding<Options>(
-  logins: readonly ({ readonly password?: string | undefined } | undefined)[],
-  operation: Source<Options>,
-  options: Options,
-): AsyncGenerator<TribEvent, void> {
-  const forget = hideSecrets(() => logins.map((login) => login?.password?.toString()));
-  try {
-    yield* operation(options);
-  } finally {
-    forget();
-  }
-}
-
-function withRequest<Options extends { readonly request: (...args: never[]) => unknown }>(
-  operation: Source<Options>,
-  form: keyof Schemas['requests'],
-): Source<Options> {
-  return (options) =>
-    operation({
-      ...options,
-      async request(...args: never[]) {
-        refuseWrong(options, schemas().operations.withRequest, 'options');
-        return checkedRequest(await options.request(...args), form);
-      },
-    });
-}
+import {
+  type Change,
+  checked,
+  inDatabaseOfUrl,
+  type PublicOperation,
+  type Seeds,
+  type Source,
+  taking,
+  takingEither,
+  toDatabaseOfUrl,
+  urlsIn,
+  type WithSeeds,
+  withRequest,
+  withSeeds,
+} from './wrappers.ts';
 
 type WithOptionalRequest<Options, Request> = Omit<Options, 'request'> & {
   /** What to do, as an object or as a function that gets the cluster. Default: what the command does. */
@@ -226,7 +139,11 @@ export const apply = checked('apply', (options: Omit<ApplyOptions, 'seeds'> & Pl
   });
 });
 
-interface OneReplica {
+interface OneReplica extends PlanFlags {
+  /** The replica that gets another master. */
+  readonly replica: Member;
+  /** Its new master. */
+  readonly master: Member;
   /** False or left out: attach `replica` to `master`. */
   readonly spread?: false;
 }
@@ -236,8 +153,8 @@ const spreadReplicas = checked('spreadReplicas', withSeeds<SpreadReplicasOptions
 
 /** Gives a replica another master. With `spread`, distributes all replicas evenly across the masters. */
 export const replicate: PublicOperation<
-  (WithSeeds<ReplicateOptions> & OneReplica) | WithSeeds<SpreadReplicasOptions>
-> = (options) => (options?.spread === true ? spreadReplicas(options) : replicateOne(options));
+  Taking<WithSeeds<ReplicateOptions>, OneReplica> | Taking<WithSeeds<SpreadReplicasOptions>, PlanFlags>
+> = (options) => (options?.spread === true ? spreadReplicas(options) : replicateOne(options as never));
 
 async function* reshardAsGiven(
   options: ReshardByCountOptions | ReshardByRangeOptions,
@@ -246,18 +163,20 @@ async function* reshardAsGiven(
   yield* runReshard({ ...options, request: () => request });
 }
 
-type AnyReshard =
-  WithSeeds<ReshardByCountOptions> | WithSeeds<ReshardByRangeOptions> | WithSeeds<ReshardOptions>;
+type ByCount = Taking<WithSeeds<ReshardByCountOptions>, CommonFlags>;
+type ByRange = Taking<WithSeeds<ReshardByRangeOptions>, CommonFlags>;
+type ByRequest = Taking<WithSeeds<ReshardOptions>, CommonFlags & MoveFlags>;
+type AnyReshard = ByCount | ByRange | ByRequest;
 /**
  * Editors show the comments of options only for overloads. The form with a callback comes first, so that the
  * callback gets its type, and last, because `Parameters<typeof reshard>` reads the last overload.
  */
 interface Reshard {
-  (options: WithSeeds<ReshardOptions>): Change;
-  (options: WithSeeds<ReshardByCountOptions>): Change;
-  (options: WithSeeds<ReshardByRangeOptions>): Change;
+  (options: ByRequest): Change;
+  (options: ByCount): Change;
+  (options: ByRange): Change;
   (options: AnyReshard): Change;
-  (options: WithSeeds<ReshardOptions>): Change;
+  (options: ByRequest): Change;
 }
 
 const reshardByCount = checked('reshardByCount', withSeeds<ReshardByCountOptions>(reshardAsGiven));
@@ -279,76 +198,104 @@ export const reshard: Reshard = (options: AnyReshard) => {
 /** Compares the ACL users of all nodes. "finished" is `ok` if every node answers and no user differs. */
 export const aclDiff = checked('seeded', withSeeds(runAclDiff), reportIn('users-compared'));
 /** Copies the ACL users of the node `from` to the other nodes. */
-export const aclSync = checked('aclSync', withSeeds(runAclSync));
+export const aclSync = taking<PlanFlags & { readonly from: Member }>()(
+  checked('aclSync', withSeeds(runAclSync)),
+);
 /** Adds an empty node to a cluster, by default as a master without slots. */
-export const addNode = checked('addNode', withSeeds(addNodeWithDefaults));
+export const addNode = taking<AddNodeFlags>()(checked('addNode', withSeeds(addNodeWithDefaults)));
 /** Changes a cluster to match a parsed topology file, and creates the cluster if there is none. */
 export const applyLayout = checked('withLayout', runApplyLayout);
 /** Backs up a cluster into the folder `dir`, with one RDB file for each shard. */
 export const backup = checked('backup', withSeeds(runBackup), ofBackup);
 /** Runs a command on every node, and yields each reply as a "replied" event. */
-export const call = checked('call', inDatabaseOfUrl(withSeeds(runCall)), ofCall);
+export const call = taking<RoleFlags & { readonly sentinels?: boolean; readonly timeout?: Duration }>()(
+  checked('call', inDatabaseOfUrl(withSeeds(runCall)), ofCall),
+);
 /** Finds the problems of a cluster and yields them in "checked". "finished" is `ok` if none is an error. */
-export const check = checked('zoned', withSeeds(runCheck), ofCheck);
+export const check = taking<Pick<FixFlags, 'searchMultipleOwners'>>()(
+  checked('zoned', withSeeds(runCheck), ofCheck),
+);
 /** Reports which clients use the connections and buffers of the nodes, in a "clients-listed" event. */
 export const clients = checked('seeded', withSeeds(runClients), reportIn('clients-listed'));
 /** Compares the settings of all nodes. "finished" is `ok` if every node answers and no setting differs. */
-export const configDiff = checked('configDiff', withSeeds(runConfigDiff), reportIn('settings-compared'));
+export const configDiff = taking<RoleFlags>()(
+  checked('configDiff', withSeeds(runConfigDiff), reportIn('settings-compared')),
+);
 /** Changes a setting on all nodes, and undoes the change if a node refuses it. */
-export const configSet = checked('configSet', withSeeds(runConfigSet));
+export const configSet = taking<RoleFlags & PlanFlags>()(checked('configSet', withSeeds(runConfigSet)));
 /** Creates a cluster from empty nodes. */
-export const create = checked('create', runCreate);
+export const create = taking<CreateFlags>()(checked('create', runCreate));
 /** Creates the cluster that a parsed topology file describes. Does nothing if it exists already. */
 export const createFrom = checked('withLayout', runCreateFrom);
 /** Removes all dead nodes from a cluster. */
 export const delFailedNodes = checked('seeded', withSeeds(runDelFailedNodes));
 /** Removes the node that `request` names from a cluster. */
-export const delNode = checked('withRequest', withSeeds(withRequest(runDelNode, 'ofNode')));
+export const delNode = takingEither<DelNodeFlags, MoveFlags>()(
+  checked('ofNode', withSeeds(withRequest(runDelNode, 'ofNode'))),
+);
 /** Deletes the keys that match a pattern, without asking. With `dryRun`, it deletes nothing. */
-export const deleteKeys = checked('deleteKeys', inDatabaseOfUrl(withSeeds(runDeleteKeys)));
+export const deleteKeys = taking<PlanFlags & RateFlags & { readonly node?: Member }>()(
+  checked('deleteKeys', inDatabaseOfUrl(withSeeds(runDeleteKeys))),
+);
 /** Compares a parsed topology file with the cluster. "finished" is `ok` if nothing differs. */
 export const diff = checked('withLayout', runDiff, reportIn('compared'));
 /** Moves all slots of the master that `request` names to the other masters. */
-export const drain = checked('withRequest', withSeeds(withRequest(runDrain, 'ofNode')));
+export const drain = takingEither<DrainFlags, MoveFlags>()(
+  checked('ofNode', withSeeds(withRequest(runDrain, 'ofNode'))),
+);
 /** Describes a cluster as a topology file does, in an "exported" event. */
 export const exportLayout = checked('seeded', withSeeds(runExportLayout), ofExport);
 /** Promotes a replica to master, and waits until it has taken over. */
-export const failover = checked('failover', withSeeds(withRequest(runFailover, 'failover')));
+export const failover = takingEither<FailoverFlags, PlanFlags>()(
+  checked('failover', withSeeds(withRequest(runFailover, 'failover'))),
+);
 /** Repairs slots, replaces lost masters by their best copies, and reconnects nodes. */
-export const fix = checked('seeded', withSeeds(runFix));
+export const fix = taking<FixFlags>()(checked('fix', withSeeds(runFix)));
 /** Moves keys from a server outside the cluster into it. With `copy`, the source keeps them. */
-export const importKeys = checked('importKeys', toDatabaseOfUrl(withSeeds<ImportOptions>(runImportKeys)));
+export const importKeys = taking<MoveFlags & SourceFlags<Server>>()(
+  checked('importKeys', toDatabaseOfUrl(withSeeds<ImportOptions>(runImportKeys))),
+);
 /** Lists or counts the keys of a cluster, or finds the biggest and the hottest. */
-export const keys = checked('keys', inDatabaseOfUrl(withSeeds(runKeys)), ofKeys);
+export const keys = taking<MeasureFlags & { readonly node?: Member }>()(
+  checked('keys', inDatabaseOfUrl(withSeeds(runKeys)), ofKeys),
+);
 /** Yields a "key-located" event for each key, with its slot, master, replicas, type and size. */
 export const locate = checked('locate', withSeeds(runLocate), ofLocate);
 /** Distributes slots, keys, memory or load evenly across the masters. */
-export const rebalance = checked('rebalance', withSeeds(rebalanceWithDefaults));
+export const rebalance = taking<RebalanceFlags>()(checked('rebalance', withSeeds(rebalanceWithDefaults)));
 /** Lets the source of a `sync` accept writes again after a cutover. */
-export const releaseSource = checked('releaseSource', runReleaseSource);
+export const releaseSource = taking<SourceFlags<Servers>>()(checked('releaseSource', runReleaseSource));
 /** Replaces a node of a cluster with a new, empty node. */
-export const replaceNode = checked('replaceNode', withSeeds(runReplaceNode));
+export const replaceNode = takingEither<ReplaceFlags, Omit<ReplaceFlags, 'oldNode' | 'oldId'>>()(
+  checked('replaceNode', withSeeds(runReplaceNode)),
+);
 /** Restarts all nodes with your `restartNode` function, one at a time, while clients use the cluster. */
-export const restart = checked('seeded', withSeeds(runRestart));
+export const restart = taking<RestartFlags>()(checked('restart', withSeeds(runRestart)));
 /** Restores a backup or other RDB files into a cluster of any number of shards. */
-export const restore = checked('restore', toDatabaseOfUrl(withSeeds<RestoreOptions>(runRestore)));
+export const restore = taking<RestoreFlags>()(
+  checked('restore', toDatabaseOfUrl(withSeeds<RestoreOptions>(runRestore))),
+);
 /** Adds or removes whole shards, and moves their slots. */
-export const scale = checked('scale', withSeeds<ScaleOptions>(runScale));
+export const scale = taking<ScaleFlags>()(checked('scale', withSeeds<ScaleOptions>(runScale)));
 /** Sets cluster-node-timeout on every node. */
 export const setTimeoutOfNodes = checked('setTimeoutOfNodes', withSeeds(runSetTimeoutOfNodes));
 /** Reads the slow commands of all nodes, and yields them in a "slowlog-read" event. */
-export const slowlog = checked('slowlog', withSeeds(runSlowlog), reportIn('slowlog-read'));
+export const slowlog = taking<{ readonly since?: Duration }>()(
+  checked('slowlog', withSeeds(runSlowlog), reportIn('slowlog-read')),
+);
 /** Reads the nodes, roles and slots of a cluster or a group of Sentinels, without looking for problems. */
 export const surveyCluster = checked('zoned', withSeeds(runSurveyCluster), ofSurvey);
 /** Copies a live cluster or server to a cluster, and follows its changes. */
-export const sync = checked('sync', toDatabaseOfUrl(withSeeds<SyncOptions>(runSync)), ofSync);
+export const sync = taking<SyncFlags & SourceFlags<Servers>>()(
+  checked('sync', toDatabaseOfUrl(withSeeds<SyncOptions>(runSync)), ofSync),
+);
 /** Measures which commands take the time of the nodes, and yields a "commands-measured" event. */
-export const top = checked('seeded', withSeeds(runTop), reportIn('commands-measured'));
+export const top = taking<MeasureFlags>()(
+  checked('seeded', withSeeds(runTop), reportIn('commands-measured')),
+);
 /** Compares the data of a cluster with a cluster, server or backup. "finished" is `ok` if nothing differs. */
-export const verify = checked(
-  'verify',
-  toDatabaseOfUrl(withSeeds<VerifyOptions>(runVerify)),
-  reportIn('verified'),
+export const verify = taking<VerifyFlags & SourceFlags<Servers | { readonly dir: string }>>()(
+  checked('verify', toDatabaseOfUrl(withSeeds<VerifyOptions>(runVerify)), reportIn('verified')),
 );
 /** Waits until a cluster meets the conditions in `for`. Throws a TribError ("timeout") if time runs out. */
-export const wait = checked('wait', withSeeds(runWait), ofWait);
+export const wait = taking<WaitFlags>()(checked('wait', withSeeds(runWait), ofWait));

@@ -53,15 +53,15 @@ export function schemas() {
   const object = kind('an object', v.custom(isRecord));
   const node = kind('the ID or the host:port of a node', text);
   const namedNode = kind('the ID, name, host:port or port of a node', v.union([text, count]));
-  const address = kind('an address as { host, port }', v.object({ host: text, port: number }));
-  const addresses = listOf('addresses as { host, port }', address);
+  const address = kind('an address as "host:port" or { host, port }', v.object({ host: text, port: number }));
+  const addresses = listOf('addresses as "host:port" or { host, port }', address);
   const patterns = either(text, listOf('strings', text));
   const ranges = listOf('ranges as { first, last }', v.object({ first: number, last: number }));
   const nodes = v.array(v.object({ address, zone: v.nullish(text) }));
   const zoned = kind('{ nodes }, each with an address as { host, port } and a zone', v.object({ nodes }));
   const request = kind('a function that gets the topology and returns the request', callback);
   const seeds = kind(
-    'a string such as "127.0.0.1:7000", or an array of those or of { host, port }',
+    'a string such as "127.0.0.1:7000", { host, port }, or an array of those',
     oneOrMany(v.union([text, address])),
   );
   const weights = kind(
@@ -100,7 +100,59 @@ export function schemas() {
     ...optional(flag, 'allowDataLoss', 'allowDowntime', 'deleteOldCopies', 'separateVolumes', 'startOver'),
     ...optional(flag, 'byPrefix', 'count', 'functions', 'ifNotExists', 'includeMoving', 'monitor', 'spread'),
     ...optional(flag, 'searchOwners', 'serveAtOnce', 'skipUnreachable', 'values', 'waitServing'),
-    ...optional(flag, 'withUnreachable'),
+    ...optional(
+      flag,
+      'withUnreachable',
+      'searchMultipleOwners',
+      'fixWithUnreachableMasters',
+      'fixMovingSlots',
+    ),
+    ...optional(
+      flag,
+      'wait',
+      'drain',
+      'withReplicas',
+      'useEmptyMasters',
+      'force',
+      'takeover',
+      'once',
+      'cutover',
+    ),
+    ...optional(flag, 'masters', 'sentinels'),
+    ...optional(text, 'rangeFile', 'awayFrom'),
+    // flag-options.ts checks these, or passes them on under another name.
+    ...optional(
+      v.any(),
+      'connectTimeout',
+      'joinTimeout',
+      'replicaTimeout',
+      'redirectTime',
+      'waitForNodes',
+      'measure',
+    ),
+    ...optional(
+      v.any(),
+      'timeout',
+      'maxPause',
+      'restartTimeout',
+      'cutoverTimeout',
+      'maxLag',
+      'ttlTolerance',
+      'since',
+    ),
+    ...optional(
+      v.any(),
+      'maxLoad',
+      'rate',
+      'pipeline',
+      'bigKeys',
+      'engine',
+      'weight',
+      'by',
+      'threshold',
+      'masterId',
+      'oldNode',
+    ),
     ...optional(either(flag, callback), 'copySetup'),
     ...optional(kind('a string', word), 'secretValue'),
     ...optional(kind('an object, or left out for no TLS', v.custom(Boolean)), 'tls'),
@@ -125,11 +177,14 @@ export function schemas() {
     seeded: { seeds },
     zoned: { seeds, ...zones },
     withRequest: { seeds, request },
+    ofNode: { seeds, request: kind(`${textOf(request)}, unless "node" is given`, callback) },
+    fix: { seeds },
+    restart: { seeds },
     withLayout: {
       layout: kind('a layout with "nodes"', v.object({ nodes: v.array(v.object({ address })) })),
     },
     aclSync: { seeds, from: node },
-    addNode: { seeds, newNode: address, ...anyRequest },
+    addNode: { seeds, newNode: address, ...optional(flag, 'replica'), ...anyRequest },
     apply: {
       ...optional(seeds, 'seeds'),
       plan: kind('a plan, as parsePlan returns it', v.object({ steps: v.array(v.any()), operation: text })),

@@ -1,4 +1,5 @@
 /** Checks the requests that callers of the library give, and completes them with the defaults of the commands. */
+
 import type { Topology } from '../cluster/model/topology.ts';
 import type { SeededOptions } from '../context/options.ts';
 import { TribError } from '../core/errors.ts';
@@ -9,6 +10,7 @@ import { sourcesOf } from '../operations/reshard/plan.ts';
 import type { SlotsRequest } from '../operations/reshard/run.ts';
 import { defaultMoveOptions, type MoveOptions } from '../plan/plan.ts';
 import { parseRanges } from '../plan/slot-ranges.ts';
+import type { Member, Members, MoveFlags } from './flag-types.ts';
 import { isRecord, pairsOf, refuseWrong, type Schemas, schemas } from './options.ts';
 
 interface PartialRebalance extends Partial<Omit<RebalanceRequest, 'weights' | 'options'>> {
@@ -25,9 +27,9 @@ export type GivenRebalance =
   PartialRebalance | ((topology: Topology) => PartialRebalance | Promise<PartialRebalance>);
 export type GivenAddNode = Partial<AddNodeRequest> | ((topology: Topology) => Partial<AddNodeRequest>);
 
-interface ReshardToOptions extends SeededOptions {
+interface ReshardToOptions extends SeededOptions, MoveFlags {
   /** The master that receives the slots: its ID, an ID prefix, its name, host:port or its port. */
-  readonly to: string | number;
+  readonly to: Member;
   /** How keys move. Default: `defaultMoveOptions`. */
   readonly moveOptions?: Partial<MoveOptions> | undefined;
   /** A function that chooses the slots, in place of `from`, `to`, `slots` and `range`. */
@@ -37,11 +39,8 @@ interface ReshardToOptions extends SeededOptions {
 /** The options of `reshard` for moving a number of slots. */
 export interface ReshardByCountOptions extends ReshardToOptions {
   /** The masters that give slots, each by ID, ID prefix, name, host:port or port; or "all" for all others. */
-  readonly from: string | number | readonly (string | number)[];
-  /**
-   * How many slots to move. The sources give in proportion, lowest slots first. If they have fewer, all of
-   * them move, with a warning.
-   */
+  readonly from: Members;
+  /** How many slots to move. The sources give in proportion, lowest slots first. */
   readonly slots: number;
   /** The exact slots to move, in place of `from` and `slots`. */
   readonly range?: undefined;
@@ -80,10 +79,10 @@ export async function rebalanceRequest(given: GivenRebalance, topology: Topology
 
 /** Throws a TribError ("usage") for an invalid range. */
 export function reshardRequest(given: ReshardByCountOptions | ReshardByRangeOptions): SlotsRequest {
-  const targetId = String(given.to);
+  const targetId = given.to as string;
   const options = { ...defaultMoveOptions, ...membersOf(given.moveOptions ?? {}) };
   if (given.range !== undefined) return { targetId, ranges: parseRanges(given.range), options };
-  const words = [given.from].flat().flatMap((names) => String(names).split(','));
+  const words = [given.from].flat().flatMap((names) => (names as string).split(','));
   return { targetId, slots: given.slots, sourceIds: sourcesOf(words), options };
 }
 

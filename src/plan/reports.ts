@@ -85,6 +85,8 @@ export interface Account {
   readonly lostSlots?: readonly SlotRange[];
   /** Present if trib cannot tell whether keys were lost: the reason. */
   readonly doubt?: Text;
+  /** @internal Set if the counts add nothing to the verdict. */
+  readonly isPlain?: true;
   /** Present if anything is lost or in doubt. */
   readonly failures?: readonly FailureReport[];
   /** What earlier runs of the same move have reported. */
@@ -181,6 +183,8 @@ export interface SyncProgress {
   readonly waiting: number;
   /** Keys that the target cannot hold. */
   readonly refused: number;
+  /** Set while a node of the source has yet to begin the snapshot that trib has asked for. */
+  readonly awaitsSnapshot?: true;
   /** The target has all writes that are older; null during a full copy. */
   readonly lagMs: number | null;
 }

@@ -8,7 +8,7 @@ import { skipsSave } from '../plan/plan.ts';
 import type { PreflightResult } from '../plan/reports.ts';
 import { hasAppendOnlyFile } from '../protocol/text/info.ts';
 import type { Facts, Flow, Server } from './facts.ts';
-import { getsReplica, movesToCopy, protectedMoves } from './protection.ts';
+import { couldBeAtomic, getsReplica, movesToCopy, protectedMoves } from './protection.ts';
 import { note, noteAbout, type Rule, refused } from './rule.ts';
 
 export const durabilityRule: Rule = {
@@ -47,7 +47,11 @@ function describeEngine(moves: readonly Flow[], facts: Facts): PreflightResult[]
   const { plan, copying } = facts;
   const ways = new Set(moves.flatMap(({ way, keys }) => (keys > 0 ? way : [])));
   if (ways.size === 0) return [];
-  if (copying !== undefined) return [describeCopies(movesToCopy(facts), copying, facts)];
+  if (copying !== undefined)
+    return [
+      describeCopies(movesToCopy(facts), copying, facts),
+      ...(mayBeFaster(facts) ? [note(faster)] : []),
+    ];
   if (plan.options.engine === 'atomic' && protectedMoves(facts).length > 0)
     return [
       note(
@@ -59,10 +63,17 @@ function describeEngine(moves: readonly Flow[], facts: Facts): PreflightResult[]
   return [{ ...note(`The keys move ${how}.`), brief: `Moves keys ${how}.` }];
 }
 
+const faster =
+  '--no-durable is faster, by atomic migration, but a target that fails can then lose the moved keys.';
+
+function mayBeFaster(facts: Facts): boolean {
+  return facts.plan.options.durable === undefined && facts.flows.some((flow) => couldBeAtomic(flow, facts));
+}
+
 function describeCopies(moves: readonly Flow[], { diskBytes }: Copying, { plan }: Facts): PreflightResult {
   if (diskBytes === undefined)
     return note(
-      'The keys move with MIGRATE. Without a writable state folder, trib keeps copies of the latest in memory, and these end with trib.',
+      'The keys move with MIGRATE. The state folder is full or cannot be written, so trib keeps copies of the latest in memory, and these end with trib.',
     );
   const saves =
     !skipsSave(plan.options) &&
@@ -70,7 +81,7 @@ function describeCopies(moves: readonly Flow[], { diskBytes }: Copying, { plan }
   const until = saves ? 'until the target has saved them' : 'until the move has ended';
   return {
     ...note(`The keys move with MIGRATE, and this machine keeps private copies ${until}.`),
-    brief: `Moves keys with MIGRATE, and keeps private copies here ${until}.`,
+    brief: 'Moves keys with MIGRATE, keeping copies here.',
   };
 }
 

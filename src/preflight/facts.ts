@@ -33,6 +33,8 @@ export interface Facts {
   readonly denials: readonly Denial[];
   /** Whose atomic migration moves the slots; undefined if MIGRATE does. */
   readonly dialect: ServerVersion['brand'] | undefined;
+  /** True if the masters could migrate the slots atomically, also if the plan uses MIGRATE for its copies. */
+  readonly offersAtomic?: boolean;
   /** Set if some moves keep copies of their keys. */
   readonly copying?: Copying | undefined;
   readonly outlook: Outlook;

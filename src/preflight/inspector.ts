@@ -159,6 +159,7 @@ export class Inspector {
         askDataFiles(plan, topology, this.#context),
       ]);
       const facts = {
+        offersAtomic: offered !== undefined,
         outlook,
         modules: await askModuleFacts({ plan: present, topology, flows, outlook }, answers, connect),
         setups: await askSetupFacts(plan, topology, this.#context),

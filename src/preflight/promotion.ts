@@ -27,7 +27,7 @@ export const promotionRule: Rule = {
       ? [
           {
             ...note('If a target fails, trib may promote its replica. --no-promote forbids that.'),
-            brief: "May promote a failed target's replica (see --no-promote).",
+            brief: '',
           },
         ]
       : [];

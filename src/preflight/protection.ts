@@ -4,12 +4,9 @@ import { mastersOf, replicasOf, type Topology } from '../cluster/model/topology.
 import { memoryOf } from '../cluster/settings/memory.ts';
 import { openSlotsOf } from '../cluster/slots/replica-slots.ts';
 import { operationTraits } from '../plan/operation-traits.ts';
-import { needsMigrate } from '../plan/plan.ts';
 import { isRecoveryStep } from '../plan/steps/recovery.ts';
 import { SlotSet } from '../protocol/slots/slot-set.ts';
 import { hasAppendOnlyFile, infoNumber } from '../protocol/text/info.ts';
-import { hasTrait } from '../protocol/text/releases.ts';
-import { versionOf } from '../protocol/text/server-replies.ts';
 import type { Denial, Facts, Flow, Server } from './facts.ts';
 
 type Scope = Pick<Facts, 'plan' | 'topology' | 'flows'>;
@@ -28,13 +25,8 @@ export function protectedMoves(scope: Scope): Flow[] {
 }
 
 /** True if the move uses MIGRATE only because the plan keeps copies. */
-export function couldBeAtomic({ step, source, target }: Flow, { plan, copying }: Facts): boolean {
-  return (
-    copying !== undefined &&
-    !needsMigrate(plan.options) &&
-    step.kind === 'move-slots' &&
-    [source ?? target, target].every(({ info }) => hasTrait(versionOf(info), 'atomic-migration'))
-  );
+export function couldBeAtomic({ step }: Flow, { copying, offersAtomic }: Facts): boolean {
+  return copying !== undefined && offersAtomic === true && step.kind === 'move-slots';
 }
 
 /** True if the denial keeps trib from reading the copies, or from comparing them after a failure. */

@@ -72,7 +72,7 @@ export class TemporarySettings {
     );
     for (const { address } of lacking) {
       const message = say`${formatAddress(address)} keeps ${noFailover} yes: if it were elected without the data of its new master, that data would be lost. Once it is in sync, resume the plan, or run: ${advice`redis-cli -h ${address.host} -p ${address.port} config set ${noFailover} no`}`;
-      context.emit(warning(message));
+      context.emit({ ...warning(message), leavesSetting: true });
     }
   }
 }
@@ -91,7 +91,7 @@ async function isHalfReplaced({ plan, pool }: StepContext): Promise<boolean> {
 function stillPinned(nodes: readonly NodeRef[]): TribEvent {
   const commands = nodes.map((node) => redisCli(node, 'config', 'set', allowMigration, 'yes'));
   const heading = `${allowMigration} is still no on ${nodes.map(nameOfRef).join(', ')}, so that no replica leaves the shard before you resume the plan. If you give the plan up, run:`;
-  return warning(joinText([heading, ...commands], '\n  '));
+  return { ...warning(joinText([heading, ...commands], '\n  ')), leavesSetting: true };
 }
 
 /** The nodes that follow the master of another shard by now, have no link to it, and stay in the cluster. */
@@ -169,7 +169,7 @@ export async function setBack(
     const other = await displacementOf(node, context);
     if (other === undefined) return true;
     const message = `${other.message} If that node still runs, set its ${name} to ${value} again.`;
-    context.emit(warning(message));
+    context.emit({ ...warning(message), leavesSetting: true });
     return true;
   });
   return !(await Promise.all(restoring)).includes(false);
@@ -188,7 +188,7 @@ export async function restoreDirective(
   } catch (error) {
     const { host, port } = node.address;
     const message = say`${name} of ${formatAddress(node.address)} was not restored to ${value}: ${withoutFullStop(asFailure(error).message)}. To restore it, run: ${advice`redis-cli -h ${host} -p ${port} config set ${name} ${value}`}`;
-    context.emit(warning(message));
+    context.emit({ ...warning(message), leavesSetting: true });
     return false;
   }
 }

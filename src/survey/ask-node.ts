@@ -202,6 +202,7 @@ async function askView(client: NodeClient, options: AskOptions): Promise<NodeVie
   const clusterInfo = parseInfo(String(cluster));
   // A link that is being opened is listed as connected, also to an address where no node is any more.
   const hasLinks = lines.length === 1 || hasBusTraffic(nodes, clusterInfo, info);
+  client.directory.hasRealServers ||= !isBundledNode(info);
   const linkStatus = info.get('master_link_status');
   return {
     id: own.id,

@@ -9,7 +9,7 @@ import { Discovery } from '../cluster/model/discovery.ts';
 import { knownAddresses, mergeViews } from '../cluster/model/merge.ts';
 import { isAlone } from '../cluster/model/node-state.ts';
 import { hasAddress, lineIn, type NodeView, type Silence, type Topology } from '../cluster/model/topology.ts';
-import { distinctAdvice, type Hint } from '../core/advice.ts';
+import { distinctAdvice, type Hint, joinText } from '../core/advice.ts';
 import { filterAsync } from '../core/collections.ts';
 import { messageOf, TribError } from '../core/errors.ts';
 import { shortId } from '../core/short-id.ts';
@@ -245,9 +245,28 @@ async function askSeed(pool: ClientPool, seed: Address, options: Options): Promi
 export async function surveyEach(pool: ClientPool, addresses: readonly Address[]): Promise<Topology> {
   const [seed] = addresses;
   if (seed === undefined) throw new TribError('usage', 'No node was given.');
-  const views = await Promise.all(addresses.map((address) => findNodeAt(pool, address)));
+  const asking = addresses.map((address) => findNodeAt(pool, address));
+  const views = await Promise.all(asking).catch(async (first: unknown) => {
+    throw first instanceof TribError && first.code === 'connect'
+      ? await withOtherFailures(first, asking)
+      : first;
+  });
   refuseSameIds(views);
   return mergeViews(seed, views);
+}
+
+/** Names all nodes that cannot be reached, so that the operator can correct them at once. */
+async function withOtherFailures(first: TribError, asking: readonly Promise<unknown>[]): Promise<TribError> {
+  const failures = (await Promise.allSettled(asking)).flatMap((result) =>
+    result.status === 'rejected' && result.reason instanceof TribError && result.reason.code === 'connect'
+      ? result.reason
+      : [],
+  );
+  if (failures.length === 1) return first;
+  return new TribError('connect', joinText(failures.map(({ text }) => text)), {
+    ...first.asCause,
+    hint: distinctAdvice(failures.flatMap(({ remedies }) => remedies)),
+  });
 }
 
 /** With more, the last ones would have to wait for so long that they seem to hang. */

@@ -219,6 +219,7 @@ export class Sync {
       waiting: changes.keyCount,
       refused: obstacles.keys.length,
       lagMs,
+      ...(this.#syncer.awaitedSnapshots.size > 0 && { awaitsSnapshot: true }),
       total: isFirstCopy ? this.#step.keys : null,
     });
   }

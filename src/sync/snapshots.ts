@@ -39,6 +39,8 @@ export interface Snapshotting extends Ends {
   readonly copier: Copier;
   readonly large: KeyReplay;
   readonly context: StepContext;
+  /** The IDs of the nodes that have not sent the first byte of their snapshot yet. */
+  readonly awaited: Set<string>;
 }
 
 /** Returns the slots that are left for SCAN. Throws a TribError for failures of the target. */
@@ -99,17 +101,22 @@ async function throttle(
 }
 
 /** Ends with undefined if the snapshot fails. */
-async function* keysOf(node: Peer, { source, context }: Snapshotting): AsyncGenerator<RdbKey[] | undefined> {
+async function* keysOf(
+  node: Peer,
+  { source, context, awaited }: Snapshotting,
+): AsyncGenerator<RdbKey[] | undefined> {
   const { clock, signal, emit } = context;
   const scanner = new RdbScanner({ anyVersion: true });
   const client = source.pool.at(node, 'snapshot');
   let snapshot: Snapshot | undefined;
   try {
+    awaited.add(node.id);
     snapshot = await readSnapshot(client, { clock, silenceMs, signal });
     source.onRead(positionIn(await client.info('replication', {})));
     const keys: RdbKey[] = [];
     let [heldBytes, batchBytes] = [0, 0];
     for await (const piece of snapshot.pieces) {
+      awaited.delete(node.id);
       const { length } = keys;
       for (const item of scanner.feed(piece)) if (item.kind === 'key') keys.push(item.key);
       heldBytes = keys.length > length ? 0 : heldBytes + piece.length;
@@ -128,6 +135,7 @@ async function* keysOf(node: Peer, { source, context }: Snapshotting): AsyncGene
     if (!signal.aborted) emit(note(message));
     yield undefined;
   } finally {
+    awaited.delete(node.id);
     snapshot?.close();
   }
 }

@@ -56,6 +56,7 @@ export class Syncer {
   /** Undefined unless the sync has taken /0 for database 0 alone. */
   readonly leftOut: LeftOutDatabases | undefined;
   readonly #step: SyncKeys;
+  readonly awaitedSnapshots = new Set<string>();
   readonly #context: StepContext;
   readonly #checkpoint: Checkpoint;
   readonly #feeds: Feeds | undefined;
@@ -281,6 +282,7 @@ export class Syncer {
         large: this.#large,
         copier,
         context,
+        awaited: this.awaitedSnapshots,
       });
       await copier.finish();
       await this.#series.createRules();

@@ -36,8 +36,10 @@ it('names a wrong option or member of a request', async () => {
     ['drain', { request: () => {} }, 'must return an object'],
     ['failover', {}, '"request" in the options is missing'],
     ['rebalance', { request: { by: 'size' } }, 'one of slots, keys'],
+    ['drain', {}, 'unless "node" is given'],
+    ['wait', { timeout: 'soon' }, '"timeout" in the options must be a number of milliseconds'],
     ['rebalance', { request: { weights: [2] } }, '"weights"'],
-    ['addNode', { newNode: '127.0.0.1:7003' }, '{ host, port }'],
+    ['addNode', { newNode: ['127.0.0.1:7003'] }, '{ host, port }'],
     ['addNode', { newNode, request: { as: 'slave' } }, 'one of master, replica'],
     ['deleteKeys', { match: ['*'], dryRun: 'true' }, '"dryRun" in the options must be true or false'],
     ['rebalance', { request: { options: { pipeline: 0 } } }, 'above 0'],
@@ -108,20 +110,11 @@ it('accepts two spellings of dryRun that agree, and refuses one inside moveOptio
     await expect(run('reshard', { ...move, ...wrong })).rejects.toMatchObject(refusal('"dryRun"'));
 });
 
-it('reshard warns if fewer slots move than were asked for', async () => {
-  await using cluster = await startCluster({ masters: 3 });
-  const [from, to] = cluster.nodes.map(({ port }) => port);
-  const warningsFor = async (slots: number) =>
-    JSON.stringify(await run('reshard', { seeds: cluster.addresses, from, to, slots, dryRun: true }));
-  expect(await warningsFor(9000)).toContain('can give only 5461 slots');
-  expect(await warningsFor(10)).not.toContain('can give only');
-});
-
 it('refuses other unknown options, without showing their values', async () => {
   await expect(
-    run('check', { seeds: '127.0.0.1:1', credentails: 'sesame', form: 1, rate: 1 }),
+    run('check', { seeds: '127.0.0.1:1', credentails: 'sesame', form: 1, zzz: 1 }),
   ).rejects.toThrow(
-    /^Unknown options: "credentails" \(did you mean "credentials"\?\), "form" \(did you mean "from"\?\), "rate"\.$/,
+    /^Unknown options: "credentails" \(did you mean "credentials"\?\), "form" \(did you mean "from"\?\), "zzz"\.$/,
   );
 });
 

@@ -17,6 +17,7 @@ it.each([
   if (text !== undefined) writeFileSync(file, text);
   const { client } = await serve('7.4.0', `config_file:${file}`, {
     ACL: bulkArray(['user app on nopass', 'user default on nopass']),
+    'CONFIG GET aclfile': bulkArray(['aclfile', '']),
     CONFIG: bulkArray([]),
   });
   const rewrite = await askRewrite(client);

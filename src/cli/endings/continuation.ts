@@ -25,12 +25,12 @@ export function howLines(aim: string, command: AdvisedCommand | undefined, sessi
 }
 
 /**
- * Adds "set VARIABLE and run" to the aim if the run has used passwords, because advised commands omit them.
+ * Adds "set VARIABLE and run" to the aim if passwords were typed for the run, because advised commands omit them.
  */
 export function withPasswords(aim: string, session: Session): string {
   const passwords = [
-    ...(session.sides.cluster.password === undefined ? [] : ['REDISCLI_AUTH']),
-    ...(session.sides.source?.password === undefined ? [] : [SOURCE_PASSWORD]),
+    ...(session.sides.cluster.password === 'typed' ? ['REDISCLI_AUTH'] : []),
+    ...(session.sides.source?.password === 'typed' ? [SOURCE_PASSWORD] : []),
   ];
   return passwords.length === 0 ? aim : `${aim}, set ${passwords.join(' and ')} and run`;
 }

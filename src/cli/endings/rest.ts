@@ -2,7 +2,7 @@
 
 import { seedsOf } from '../../cluster/remedies/remedy.ts';
 import type { Finished } from '../../context/events.ts';
-import { type AdvisedCommand, advice, type Remedy, say, type Text } from '../../core/advice.ts';
+import { type AdvisedCommand, advice, type Remedy, remediesOf, say, type Text } from '../../core/advice.ts';
 import { compareTexts } from '../../core/compare-texts.ts';
 import { counted } from '../../core/counted.ts';
 import { nextCommands } from '../../core/next.ts';
@@ -20,6 +20,7 @@ import type { Session } from '../session.ts';
 import type { StopTexts } from '../views/output.ts';
 import { type Words, wordsOfSuccess } from './completed.ts';
 import { commandToContinue, howLines } from './continuation.ts';
+import { otherWays } from './other-ways.ts';
 import type { RunRecord } from './run-record.ts';
 
 export interface Run {
@@ -31,6 +32,12 @@ export interface Run {
 /** The ending after a signal. `message`: what an exit at once leaves behind. */
 export function wordsOfStop(run: Run, left: readonly Step[], message: Text = whatIsLeft(run, left)): Words {
   return { message, hint: [howToContinue(run, left, 'To continue')[0] ?? seeCluster(run.record.seeds())] };
+}
+
+/** The ending after a signal for which the run has finished its work in progress. */
+export function wordsOfPause(run: Run, left: readonly Step[]): Words {
+  const { message, hint } = wordsOfStop(run, left);
+  return { message, hint: [...remediesOf(hint), ...otherWays(run.record)] };
 }
 
 /** The ending of a run without an error; undefined for a plain success. */
@@ -56,7 +63,7 @@ export function wordsOfEnd({ record }: Run): Words | undefined {
 export function reasonAndNext(run: Run, { outcome, ok }: Finished): Pick<Finished, 'reason' | 'next'> {
   const { record, session } = run;
   const isStopped = outcome === 'interrupted';
-  const words = isStopped ? wordsOfStop(run, record.left) : ok ? undefined : wordsOfEnd(run);
+  const words = isStopped ? wordsOfPause(run, record.left) : ok ? undefined : wordsOfEnd(run);
   if (words === undefined) return {};
   const next = nextCommands(words.message, remediesFor(readerOf(session.sides), words.hint));
   return { reason: isStopped ? 'interrupted' : reasonOfShortfall(record.observed), next };

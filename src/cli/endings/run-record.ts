@@ -13,6 +13,7 @@ import { slotsAtTarget } from '../../plan/earlier/half-done.ts';
 import { operationTraits } from '../../plan/operation-traits.ts';
 import type { Plan, Step } from '../../plan/plan.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
+import type { Address } from '../../protocol/text/addresses.ts';
 import { NotRestored } from '../../transfer/write/left-keys.ts';
 import { slotsLeft, stepsLeft } from '../runs/left-of-plan.ts';
 import type { SavedPlans } from '../runs/saved-plans.ts';
@@ -41,6 +42,9 @@ export class RunRecord implements Circumstances {
   isRepetition = false;
   /** True if the run has ended with a loss or doubt, and has recorded that in its saved plan. */
   hasSavedLoss = false;
+  readonly unsavedTargets: Address[] = [];
+  /** True if a temporary setting of the plan could not be restored. */
+  leavesSetting = false;
   /** As it was last surveyed. */
   #cluster: Topology | undefined;
   /** A journal showed an unfinished move of this cluster when the plan was made. */
@@ -78,6 +82,10 @@ export class RunRecord implements Circumstances {
         break;
       case 'slot-moved':
         this.#moved.add(event.slot);
+        break;
+      case 'note':
+        if (event.unsaved !== undefined) this.unsavedTargets.push(event.unsaved);
+        this.leavesSetting ||= event.leavesSetting === true;
         break;
       case 'finished':
         this.#finished = event;
@@ -151,8 +159,13 @@ export class RunRecord implements Circumstances {
     return this.#moved.size;
   }
 
+  /** The slots of the plan that this run and earlier ones have moved. */
+  get slotsAtTarget(): SlotSet {
+    return new SlotSet([...this.#movedBefore, ...this.#moved]);
+  }
+
   slotsIn(left: readonly Step[]): number {
-    return slotsLeft(left, new SlotSet([...this.#movedBefore, ...this.#moved]));
+    return slotsLeft(left, this.slotsAtTarget);
   }
 
   get state(): RunState {

@@ -1,7 +1,7 @@
 /** Flags that control how keys are moved, for every command that moves slots. */
 
 import { boolean, option } from '@oclif/core/flags';
-import { TribError } from '../../core/errors.ts';
+import { moveOptionsFrom } from '../../plan/move-settings.ts';
 import { bigKeysPolicies, defaultMoveOptions, engines, type MoveOptions } from '../../plan/plan.ts';
 import {
   dataLossFlags,
@@ -28,7 +28,7 @@ export const rateFlag = wholeNumber({
 export const moveFlags = inGroup('MOVING', {
   durable: boolean({
     summary:
-      'Keep copies of moved keys on this machine until the target has saved them. By default, trib does so unless the masters are caches, or one has neither a replica nor persistence.',
+      'Keep copies of moved keys on this machine until the target has saved them. By default, trib does so unless the masters are caches, or the source has neither a replica nor persistence.',
     allowNo: true,
   }),
   'no-save': boolean({
@@ -79,34 +79,14 @@ export const movePlanFlags = { ...moveFlags, ...guardFlags, ...dataLossFlags, ..
 
 /** `given`: the names of the flags that were typed. Throws a TribError ("usage") for conflicting flags. */
 export function moveOptionsOf(flags: MoveFlags, given?: ReadonlySet<string>): MoveOptions {
-  const ofMigrate = [
-    ...(flags.durable ? ['--durable'] : []),
-    ...(flags.replace ? ['--replace'] : []),
-    ...(flags.pipeline === undefined ? [] : ['--pipeline']),
-    ...(flags.rate === undefined ? [] : ['--rate']),
-    ...(flags['big-keys'] === 'alone' ? [] : ['--big-keys']),
-  ];
-  if (flags.engine === 'atomic' && ofMigrate.length > 0) {
-    throw new TribError(
-      'usage',
-      `${ofMigrate.join(', ')} only ${ofMigrate.length > 1 ? 'work' : 'works'} with --engine migrate.`,
-      {
-        hint: 'In an atomic migration the servers move the keys.',
-      },
-    );
-  }
-  return {
-    timeoutMs: flags.timeout,
-    ...(given?.has('timeout') && { isTimeoutFixed: true }),
-    ...(flags.durable !== undefined && { durable: flags.durable }),
-    ...(flags['no-save'] && { noSave: true }),
-    ...(flags['no-promote'] && { noPromote: true }),
-    pipeline: flags.pipeline,
-    replace: flags.replace,
-    maxPauseMs: flags['max-pause'],
-    ...(given?.has('max-pause') && { isPauseFixed: true }),
-    bigKeys: flags['big-keys'],
-    keysPerSecond: flags.rate,
-    engine: flags.engine,
-  };
+  const { durable, pipeline, replace, rate, engine } = flags;
+  return moveOptionsFrom(
+    {
+      ...{ durable, pipeline, replace, rate, engine },
+      ...{ noSave: flags['no-save'], noPromote: flags['no-promote'], bigKeys: flags['big-keys'] },
+      timeout: given?.has('timeout') ? flags.timeout : undefined,
+      maxPause: given?.has('max-pause') ? flags['max-pause'] : undefined,
+    },
+    { ...defaultMoveOptions, timeoutMs: flags.timeout, maxPauseMs: flags['max-pause'] },
+  );
 }

@@ -8,6 +8,7 @@ import { TribError } from '../../core/errors.ts';
 import type { Session } from '../session.ts';
 import { printable } from '../views/style.ts';
 import { withoutSpinner } from '../views/terminal/open-question.ts';
+import { paragraph } from '../views/terminal/text.ts';
 import { nextInputLine } from './input-lines.ts';
 import { inquire } from './inquire.ts';
 
@@ -33,12 +34,14 @@ export class Asker {
   async confirm(question: string, onPipe = question.replace(/\?$/, ' (yes/no)? ')): Promise<boolean> {
     if (!this.hasPrompts)
       return (this.#session.canAsk ? /^y(?:es)?$/i : /^yes$/).test(await this.line(onPipe, '--yes'));
-    return inquire<boolean>({
-      name: 'answer',
-      type: 'confirm',
-      message: printable(question),
-      default: false,
+    // inquirer would break a long question in the middle of a word.
+    const lines = paragraph(question, {
+      ...this.#session,
+      width: this.#session.width - '?  (y/N) yes'.length,
     });
+    if (lines.length > 1) this.#session.print(...lines.slice(0, -1));
+    const message = lines.length > 1 ? (lines.at(-1) ?? '').trim() : question;
+    return inquire<boolean>({ name: 'answer', type: 'confirm', message: printable(message), default: false });
   }
 
   /** Reads a line as the answer. Throws a TribError ("usage") that names the flag if there is none. */

@@ -100,7 +100,15 @@ export class EarlierRuns {
     if (latest === undefined) return [];
     const what =
       older.length === 0 ? `an unfinished ${describeRun(latest)}` : `${older.length + 1} unfinished plans`;
-    return [note(say`This machine has ${what}. See ${advice`trib resume ${seedsOf(topology)} --dry-run`}`)];
+    const text = say`This machine has ${what}. See ${advice`trib resume ${seedsOf(topology)} --dry-run`}`;
+    const mayStay = older.length === 0 && Boolean(latest.left?.slots) && latest.left?.isHalfDone === false;
+    return [
+      note(
+        mayStay
+          ? say`${text}\nTo leave the cluster as it is: ${advice`trib resume ${seedsOf(topology)} --forget`}`
+          : text,
+      ),
+    ];
   }
 
   /** A cluster can look healthy although a move has lost keys, or has split a shard. */

@@ -24,17 +24,22 @@ export interface Left {
 export function leftOf(plan: Plan, topology: Topology): Left {
   const doubtful = slotsInDoubt(topology);
   const slotsToMove = countMovedSlots(plan);
-  const awaitsRestart = (id: string): boolean =>
-    stepsOf(plan.steps, 'restart').some(
-      (step) => step.node.id === id && restartedNode(step, topology) === undefined,
-    );
-  const evidence = { topology, doubtful, awaitsRestart };
   return {
     slots: slotsToMove - slotsAtTarget(plan, topology).size,
     slotsOfPlan: slotsToMove,
-    steps: plan.steps.filter((step) => isWorthResuming(step) && !kindOf(step).isDone(step, evidence)).length,
+    steps: undoneSteps(plan, topology).filter(isWorthResuming).length,
     isHalfDone: [...slotsOfPlan(plan)].some((slot) => doubtful.has(slot)),
   };
+}
+
+/** Leaves out the steps whose result the cluster shows. */
+export function undoneSteps({ steps }: Plan, topology: Topology): Step[] {
+  const awaitsRestart = (id: string): boolean =>
+    stepsOf(steps, 'restart').some(
+      (step) => step.node.id === id && restartedNode(step, topology) === undefined,
+    );
+  const evidence = { topology, doubtful: slotsInDoubt(topology), awaitsRestart };
+  return steps.filter((step) => !isWorthResuming(step) || !kindOf(step).isDone(step, evidence));
 }
 
 /** False for waits, and for what only serves the steps after it. */

@@ -14,6 +14,7 @@ import { isRecoveryStep } from '../../plan/steps/recovery.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import type { Output, Preview, Settled } from '../views/output.ts';
 import { movedText } from '../views/plan-lines.ts';
+import { undoneSteps } from './left-of-plan.ts';
 
 const isRepair = ({ operation }: Plan): boolean => operationTraits[operation].finishesOtherPlans;
 
@@ -59,7 +60,13 @@ export function outputOfRest(
       ? pipe.planned?.(plan, topology)
       : undefined;
   const lines = { ...pipe, ...(pipe.planned && { planned }) };
-  return { ...(whole === undefined && { pipe: lines }), terminal: shown, countsMoves, stop };
+  return {
+    ...(whole === undefined && { pipe: lines }),
+    terminal: shown,
+    countsMoves,
+    stop,
+    listedSteps: undoneSteps,
+  };
 }
 
 /** False for the steps with which a repeated request only cleans up after its earlier run. */

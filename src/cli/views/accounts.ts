@@ -2,12 +2,15 @@
 
 import type { TribEvent } from '../../context/events.ts';
 import { note, warning } from '../../context/events.ts';
+import { noSignOfLoss } from '../../engine/account/verdict.ts';
 import type { Account } from '../../plan/reports.ts';
 
 /** Nothing if no key was involved. On a terminal, the ending says what is known of the keys. */
-export function accountNotes(account: Account): TribEvent[] {
+export function accountNotes(account: Account, showsCounts = true): TribEvent[] {
   const { sent, found, evicted, evictedOnSource = 0, leftOnSource, onSource, verdict = '' } = account;
   if (sent + evicted + evictedOnSource + (leftOnSource ?? onSource ?? 0) === 0) return [];
+  // Beside clients the counts nearly always differ, which would read like a loss.
+  if (!showsCounts && account.isPlain === true) return [note(noSignOfLoss)];
   const parts = [
     `${sent} sent`,
     ...(onSource === undefined ? [] : [`${onSource} on the source`]),

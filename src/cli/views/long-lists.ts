@@ -75,7 +75,8 @@ function shortenSlots(list: string): string {
 function withRangeFile(command: AdvisedCommand): AdvisedCommand {
   const at = command.flags.findIndex(({ name }) => name === '--range');
   const list = command.flags[at]?.value ?? '';
-  const file = command.name === 'restore' && at >= 0 && shortenSlots(list) !== list && save(list, 'slots');
+  const file =
+    command.name === 'restore' && at >= 0 && shortenSlots(list) !== list && saveBesideLists(list, 'slots');
   return file
     ? { ...command, flags: command.flags.with(at, { name: '--range-file', value: file }) }
     : command;
@@ -89,12 +90,12 @@ function keysInOneLine(names: readonly string[], unnamed: number, width: number)
 
 /** Returns the line that names the file; undefined if it cannot be written. */
 export function saveFullText(text: string): string | undefined {
-  const file = save(printable(text), 'txt');
+  const file = saveBesideLists(printable(text), 'txt');
   return file && `Full text: ${file}`;
 }
 
 /** The name follows from the text, so a command that is repeated fills no disk. */
-function save(text: string, extension: string): string | undefined {
+export function saveBesideLists(text: string, extension: string): string | undefined {
   const state = folderOfTrib('XDG_STATE_HOME', process.env);
   if (state === undefined) return undefined;
   const dir = join(state, 'lists');

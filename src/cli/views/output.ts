@@ -29,6 +29,8 @@ export interface Output<P extends Plan = Plan> {
   readonly countsMoves?: boolean;
   /** The variables with which redis-cli skips its questions do not apply; only --yes does. */
   readonly alwaysAsks?: boolean;
+  /** Chooses the steps that the plan lists. Default: all. */
+  readonly listedSteps?: (plan: Plan, topology: Topology) => readonly Step[];
   /** By default the texts are those for moving slots. */
   readonly stop?: StopTexts | undefined;
 }
@@ -53,6 +55,11 @@ export type EventOf<Type extends TribEvent['type']> = Extract<TribEvent, { type:
 export type EventLines = {
   readonly [Type in TribEvent['type']]?: (event: EventOf<Type>, session: Session) => Text[] | undefined;
 };
+
+/** The plan as it is listed. */
+export function listedPlan({ plan, topology }: EventOf<'planned'>, { listedSteps }: Output): Plan {
+  return listedSteps === undefined ? plan : { ...plan, steps: listedSteps(plan, topology) };
+}
 
 export function linesFor(event: TribEvent, on: EventLines | undefined, session: Session): Text[] | undefined {
   // The compiler cannot tell that the event fits the function of its own type.

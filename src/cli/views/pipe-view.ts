@@ -13,7 +13,7 @@ import { checkLines } from './check-lines.ts';
 import { groupCheckLines } from './group/lines.ts';
 import { labelled } from './marks.ts';
 import { clusterInfoLines } from './node-lines.ts';
-import { type EventOf, linesFor, type Output, type PipeOutput, type View } from './output.ts';
+import { type EventOf, linesFor, listedPlan, type Output, type PipeOutput, type View } from './output.ts';
 import { stepLines } from './plan-lines.ts';
 import { capital } from './terminal/text.ts';
 
@@ -62,7 +62,9 @@ export class PipeView implements View {
         break;
       case 'planned':
         this.#planned = event;
-        this.#printPlan(this.#lines.planned?.(event.plan, event.topology) ?? stepLines(event.plan));
+        this.#printPlan(
+          this.#lines.planned?.(event.plan, event.topology) ?? stepLines(listedPlan(event, this.#output)),
+        );
         break;
       case 'plan-saved':
         this.#print(`The plan is saved: ${event.file}`);
@@ -182,7 +184,8 @@ export class PipeView implements View {
       this.#print(labelled('done', success));
     if (outcome === 'declined') this.#print(nothingChanged);
     if (outcome === 'planned') {
-      if (this.#planned !== undefined && planned !== undefined) this.#print(...stepLines(this.#planned.plan));
+      if (this.#planned !== undefined && planned !== undefined)
+        this.#print(...stepLines(listedPlan(this.#planned, this.#output)));
       this.#print('Nothing was changed: this was a dry run.');
     }
   }

@@ -7,7 +7,7 @@ import { counted } from '../../core/counted.ts';
 import { roughly, roughRange } from '../../core/duration.ts';
 import { span } from '../../core/short-list.ts';
 import type { Cost, DeniedCheck, MemoryEstimate, PreflightResult } from '../../plan/reports.ts';
-import { hasOwnScreens, type Session } from '../session.ts';
+import type { Session } from '../session.ts';
 import type { EventOf } from './output.ts';
 
 /** Above this share of its limit, the memory of a node is worth a note. */
@@ -18,8 +18,13 @@ const shortestShownMs = 10_000;
 const spread = 1.7;
 
 export function costNotes(cost: Cost | undefined): TribEvent[] {
-  if (cost === undefined || cost.keys === 0) return [];
-  return [note(`The plan ${cost.of === 'move' ? 'moves' : 'copies'} ${keysOf(cost)}${timeOf(cost)}.`)];
+  const text = costText(cost);
+  return text === undefined ? [] : [note(text)];
+}
+
+function costText(cost: Cost | undefined): string | undefined {
+  if (cost === undefined || cost.keys === 0) return undefined;
+  return `The plan ${cost.of === 'move' ? 'moves' : 'copies'} ${keysOf(cost)}${timeOf(cost)}.`;
 }
 
 export function keysOf({ keys, bytes }: Cost): string {
@@ -33,21 +38,22 @@ export function timeOf(cost: Cost | undefined): string {
   return ` in ${roughRange(cost.durationMs / spread, cost.durationMs * spread)}`;
 }
 
-/** Shows the memory of nodes with a limit in a dry run, and otherwise if it is tight. Refusals are errors. */
+/** Shows the memory of nodes with a limit in a dry run, and otherwise if it is tight. Refusals are errors. `cost` begins the first line. */
 export function preflightNotes(
   { results, memory }: Omit<EventOf<'preflight'>, 'type'>,
   isDry: boolean,
-  session: Pick<Session, 'isTerminal' | 'dialect'> = { isTerminal: false },
+  session: Pick<Session, 'isTerminal' | 'commandLog'> = { isTerminal: false },
+  cost?: Cost,
 ): TribEvent[] {
   const { isTerminal } = session;
-  // Routine notes share a line above the others, so that a warning stands out.
-  const routine = results.filter(({ brief }) => brief !== undefined);
-  const joined = hasOwnScreens(session) && routine.length > 1 ? routine : [];
+  // Routine notes share a line above the others, so that a warning stands out. --verbose has them in full.
+  const joined = session.commandLog === undefined ? results.filter(({ brief }) => brief !== undefined) : [];
+  const line = [costText(cost), ...joined.map(({ brief }) => brief)].filter(Boolean).join(' ');
   const own = results.filter((result) => !joined.includes(result));
   const limited = memory.filter((node) => node.limitBytes !== null && (isDry || shareOf(node) > tightShare));
   const isLong = isTerminal && limited.length > maxMemoryNotes;
   return [
-    ...(joined.length === 0 ? [] : [note(joined.map(({ brief }) => brief).join(' '))]),
+    ...(line === '' ? [] : [note(line)]),
     ...(isLong ? memorySummary(limited) : limited.map(memoryText).sort()).map(note),
     ...denialNotes(results.flatMap(({ denied }) => denied ?? [])),
     ...objectionNotes(

@@ -126,6 +126,10 @@ async function takeAccount(
       verdict:
         tally.putBack > 0 ? laterWritesLost(tally.putBack) : verdictOn(counts, onSource, facts, prevented),
     }),
+    ...(isSound &&
+      tally.putBack + onSource.any === 0 &&
+      prevented === undefined &&
+      !counts.leftOnSource && { isPlain: true }),
   };
   const unaccepted = evictions.flatMap(({ loss }) => loss ?? []);
   const errors = [...unaccepted, ...losses, ...unacceptedDoubts({ ...found, losses }, facts, tally)];

@@ -7,6 +7,7 @@ import type { Facts } from '../../preflight/facts.ts';
 import { targetDbOf } from '../../sync/databases.ts';
 import type { Counts } from './recount.ts';
 
+export const noSignOfLoss = 'No sign of a loss.';
 const otherCauses = 'have expired, were deleted by clients, or were sent twice';
 
 export function laterWritesLost(putBack: number): string {
@@ -41,7 +42,7 @@ export function verdictOn(
         : '';
     return `No sign of a loss other than the evictions of the source, which is at its maxmemory${which}.${rest}`;
   }
-  if (lacking === 0) return 'No sign of a loss.';
+  if (lacking === 0) return noSignOfLoss;
   return lacking > 0
     ? `No sign of a loss: the other keys ${otherCauses}.`
     : 'No sign of a loss: the other keys were there before, or clients have added them.';

@@ -164,12 +164,8 @@ function ofSentKeys({ sent, found, leftOnSource }: Account, { steps, earlierMove
   const keys = counted(sent, 'key');
   // Without a count, a sample or the journal has decided. Otherwise the account has a failure.
   if (found === null) return ['safe', `The target has accepted ${keys}.${left}`];
-  return [
-    'safe',
-    found >= sent
-      ? `The target has the ${keys} that trib sent.${left}`
-      : `The target has ${found} of the ${keys} that trib sent; the others have expired, were deleted by clients, or were sent twice.${left}`,
-  ];
+  if (found < sent) return ['safe', `trib has found no sign of a loss.${left}`];
+  return ['safe', `The target has the ${keys} that trib sent.${left}`];
 }
 
 /** Its journal shows no more than that: clients or a roll-back may have taken the keys from the target since. */

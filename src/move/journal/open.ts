@@ -17,8 +17,9 @@ import { JournalFolder, type LeftJournal } from './folder.ts';
 import { Journal } from './journal.ts';
 import { isFinishedElsewhere } from './left.ts';
 
-export function folderOf({ options }: Plan, { journalDir }: Context): JournalFolder | undefined {
-  const dir = journalDir ?? (options.durable === true ? folderOfTrib('XDG_STATE_HOME') : undefined);
+export function folderOf({ options }: Plan, { journalDir, pool }: Context): JournalFolder | undefined {
+  const needsFolder = options.durable === true || pool.directory.hasRealServers;
+  const dir = journalDir ?? (needsFolder ? folderOfTrib('XDG_STATE_HOME') : undefined);
   return dir === undefined ? undefined : new JournalFolder(dir);
 }
 

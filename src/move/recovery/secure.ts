@@ -273,14 +273,8 @@ async function save(
       { keepsSnapshot: context.journal.mayHaveLastCopy(node), erasesFiles },
     );
     if (saving !== 'interrupted') return saving;
-    emit(
-      warning(
-        unavoidable(
-          'unsaved-target',
-          `${nameOfRef(node)} has not saved the moved keys yet, and would lose them in a crash. To save them, run BGSAVE there.`,
-        ),
-      ),
-    );
+    const message = `${nameOfRef(node)} has not saved the moved keys yet, and would lose them in a crash. To save them, run BGSAVE there.`;
+    emit({ ...warning(unavoidable('unsaved-target', message)), unsaved: node.address });
     return isUnapproved ? 'unsaved' : saving;
   } catch (error) {
     if (error instanceof WritesStopped || (error instanceof NotSaved && error.hasFailed))

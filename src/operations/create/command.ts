@@ -29,7 +29,7 @@ import { createFrom } from '../topology/run.ts';
 import { continuesPlan } from './earlier.ts';
 import { output, rejoinOutput } from './lines.ts';
 import { withNextSteps } from './next-steps.ts';
-import { create } from './run.ts';
+import { create, waitsOf } from './run.ts';
 
 type Flags = FlagsOf<typeof Create.flags>;
 
@@ -107,8 +107,7 @@ export class Create extends TribCommand {
         takesUp: (plan, topology) => continuesPlan(mode, plan, topology),
       });
     const options = {
-      waitServing: flags.wait === true,
-      serveAtOnce: flags.wait !== false,
+      ...waitsOf(flags.wait),
       ifNotExists: flags['if-not-exists'],
       reset: flags.reset,
       allowFewMasters: flags['allow-few-masters'],

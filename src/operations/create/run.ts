@@ -75,6 +75,14 @@ export function create(options: CreateOptions): AsyncGenerator<TribEvent, void> 
   });
 }
 
+/** What `--wait` and `--no-wait` ask for. */
+export function waitsOf(wait: boolean | undefined): {
+  readonly waitServing: boolean;
+  readonly serveAtOnce: boolean;
+} {
+  return { waitServing: wait === true, serveAtOnce: wait !== false };
+}
+
 /** Throws a TribError ("usage"). */
 export function refuseResetOfExisting({ reset, ifNotExists, rejoin }: Omit<CreateOptions, 'nodes'>): void {
   if (reset === true && (ifNotExists === true || rejoin !== undefined))

@@ -12,6 +12,7 @@ import { TribError } from '../../core/errors.ts';
 import { withZonesFile, zonesFlags } from '../topology/zones-flag.ts';
 import { output, placementOutput } from './lines.ts';
 import { failover } from './run.ts';
+import { wayOf } from './way.ts';
 
 const usage = 'failover HOST:PORT REPLICA [--force|--takeover]';
 
@@ -103,7 +104,7 @@ export class Failover extends TribCommand {
         if (flags.master !== undefined)
           throw new TribError('usage', '--master is only for Sentinels; REPLICA says which master this is.');
         const replicaId = await nodeIn(rest, session, replicaArgument)(topology);
-        return { replicaId, way: flags.takeover ? 'takeover' : flags.force ? 'force' : 'manual' };
+        return { replicaId, way: wayOf(flags) };
       },
     });
   }

@@ -5,7 +5,7 @@ import { TribCommand } from '../../cli/base-command.ts';
 import { milliseconds } from '../../cli/flags/shared.ts';
 import type { Output } from '../../cli/views/output.ts';
 import { conditions } from '../../cluster/model/readiness.ts';
-import { wait } from './run.ts';
+import { wait, waitDefaults } from './run.ts';
 
 const output: Output = {
   pipe: { success: 'The cluster is ready.' },
@@ -30,13 +30,13 @@ export class Wait extends TribCommand {
       multiple: true,
       multipleNonGreedy: true,
       delimiter: ',',
-      default: ['ok'],
+      default: [...waitDefaults.for],
     })(),
     timeout: milliseconds({
       summary: 'Maximum time to wait.',
       min: 0,
       max: 2_147_483_647,
-      default: 60_000,
+      default: waitDefaults.timeoutMs,
     }),
   };
 

@@ -33,6 +33,8 @@ import { withListedReplicas } from '../../survey/listed-replicas.ts';
 import { surveyGroup } from '../../survey/sentinels.ts';
 import { type SurveyOptions, survey, unlessSentinel } from '../../survey/survey.ts';
 
+export const waitDefaults = { for: ['ok'], timeoutMs: 60_000 } as const;
+
 export interface WaitOptions extends SeededOptions {
   /** Wait until all these conditions hold at the same time: "ok", "converged", "replicas" or "listed". */
   readonly for: readonly Condition[];

@@ -166,6 +166,6 @@ export function refTo({ id, address, busPort }: ClusterNode): NodeRef {
   return { id, address: { host: address.host, port: address.port }, busPort };
 }
 
-export function nameOfRef({ address }: Pick<NodeRef, 'address'>): string {
-  return formatAddress(address);
+export function nameOfRef(node: Pick<NodeRef, 'address'> & Partial<Pick<NodeRef, 'id'>>): string {
+  return node.id ? nameOfNode(node) : formatAddress(node.address);
 }

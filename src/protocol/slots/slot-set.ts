@@ -171,10 +171,9 @@ export function formatRanges(ranges: readonly SlotRange[], separator = ' '): str
   return ranges.map(formatRange).join(separator);
 }
 
-/** For a message. A long list is shown by its bounds: "3-3999 (2950 of these slots)". */
+/** For a message. Of a long list, only the beginning is shown: "3-9,12,15 and 2941 more". */
 export function listRanges(ranges: readonly SlotRange[]): string {
   const list = formatRanges(ranges, ',');
   if (list.length <= 40) return list;
-  const slots = [...SlotSet.fromRanges(ranges)];
-  return `${slots[0]}-${slots.at(-1)} (${slots.length} of these slots)`;
+  return `${formatRanges(ranges.slice(0, 3), ',')} and ${SlotSet.fromRanges(ranges.slice(3)).size} more`;
 }

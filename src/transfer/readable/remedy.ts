@@ -6,7 +6,7 @@ import { brandedVersion, isBundledNode, versionOf } from '../../protocol/text/se
 
 export function remedyForFormat(targetName: string, source: InfoFields, target: InfoFields): string {
   return upgradeHelps(source, target)
-    ? `Keys can only move to the same or a newer version: upgrade ${targetName} first.`
+    ? `Keys can only move to the same or a newer version: upgrade ${targetName} first. To go to an older version, copy the data to a new cluster with trib sync.`
     : `Use a server with ${brandedVersion(source)} or newer in place of ${targetName}. To change to another kind of server, copy the data to a new cluster with trib sync.`;
 }
 

@@ -44,8 +44,9 @@ it('--cluster refuses to rebalance onto a dead master, and removes it in the wor
     stdout: expect.stringContaining(`[OK] Node ${id} removed from the cluster.`),
     stderr: expect.stringMatching(/unable to send CLUSTER RESET.*Connection refused/),
   });
+  const masterId = nodes[2].id;
   await nodes[2].kill();
-  expect(await run(`--cluster del-node ${seed} ${nodes[2].id}`)).toEqual({
+  expect(await run(`--cluster del-node ${seed} ${masterId}`)).toEqual({
     code: 5,
     text: expect.stringContaining('is not empty!'),
   });

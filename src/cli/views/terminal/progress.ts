@@ -92,6 +92,7 @@ export class Progress {
   #syncing(progress: SyncProgress): string {
     const { written, total } = progress;
     if (this.#stall !== undefined) return `${syncText(progress).slice(0, 2).join(', ')}: ${this.#stall}`;
+    if (progress.awaitsSnapshot) return "Waiting for the source's snapshot";
     if (total === null || written >= total) return [...syncText(progress), ...this.#paceWords()].join(', ');
     return this.#line(written / total, [`${short(written)}/${short(total)} keys`]);
   }

@@ -12,7 +12,7 @@ import type { Plan } from '../../../plan/plan.ts';
 import type { Session } from '../../session.ts';
 import { cut } from '../cut.ts';
 import { marked } from '../marks.ts';
-import { type EventOf, linesFor, type Output, type Settled, type View } from '../output.ts';
+import { type EventOf, linesFor, listedPlan, type Output, type Settled, type View } from '../output.ts';
 import { costNotes } from '../safety-notes.ts';
 import { printable } from '../style.ts';
 import { groupCheckLines } from './group.ts';
@@ -171,7 +171,11 @@ export class TerminalView implements View {
       this.#print([...this.#remaining(false), '']);
     this.#checked = undefined;
     const warnings = (preview.warnings ?? []).flatMap((text) => notice('warning', text, this.#session));
-    this.#print(isShown ? planLines(event, preview, this.#session) : warnings);
+    this.#print(
+      isShown
+        ? planLines({ ...event, plan: listedPlan(event, this.#output) }, preview, this.#session)
+        : warnings,
+    );
     return showsBeforeAndAfter(event, preview, this.#session);
   }
 
