@@ -3,6 +3,7 @@
 import type { Topology } from '../cluster/model/topology.ts';
 import type { Text } from '../core/advice.ts';
 import type { Failover } from '../plan/steps/failover.ts';
+import type { Restart } from '../plan/steps/restart.ts';
 
 export interface NodeToRestart {
   readonly id: string;
@@ -36,8 +37,8 @@ export const defaultRestartTimeoutMs = 300_000;
 export interface Restarts {
   /** The latest survey, which has the present addresses. */
   topology: Topology;
-  /** The IDs of the nodes that an earlier run of the plan has restarted. */
-  readonly earlierIds: readonly string[];
+  /** The restarts that an earlier run of the plan has done. */
+  readonly earlier: readonly Restart[];
   /** The run IDs of the replicas that are known to have had a full synchronization. */
   readonly copied: Set<string>;
   /** Applies the preflight to a failover and returns its warnings. Throws a TribError if it refuses. */

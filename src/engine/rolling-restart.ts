@@ -25,7 +25,7 @@ export function requireRestartMeans({ steps }: Plan, { restartNode }: OperationO
 export function restartsOf(plan: Plan, topology: Topology, inspector: Inspector): Restarts {
   return {
     topology,
-    earlierIds: stepsOf(plan.steps, 'restart').flatMap((step) => restartedNode(step, topology)?.id ?? []),
+    earlier: stepsOf(plan.steps, 'restart').filter((step) => restartedNode(step, topology) !== undefined),
     copied: new Set(),
     async vet(step, present) {
       const results = judge(await inspector.inspect({ ...plan, steps: [step] }, present));

@@ -21,7 +21,7 @@ import { listStreams, mayHaveStreams } from './streams.ts';
 /** DUMP blocks the source for about a millisecond for each megabyte. */
 const maxBytes = { ofStream: 2 ** 25, ofSource: 2 ** 28 };
 /** trib converts the values on the other ways. */
-const ways: readonly Flow['way'][] = ['migrate', 'atomic', 'import', 'replicate', 'take-over'];
+const ways: readonly Flow['way'][] = ['migrate', 'atomic', 'import', 'replicate', 'take-over', 'promote'];
 
 interface Found {
   readonly keys: readonly Buffer[];
@@ -37,7 +37,7 @@ export class StreamLengths {
       .filter(hasSource)
       .filter(
         ({ way, keys, source, target }) =>
-          ways.includes(way) && keys > 0 && !readsLengthsOf(source.info, target.info),
+          ways.includes(way) && (keys > 0 || way === 'promote') && !readsLengthsOf(source.info, target.info),
       );
     const ofFlows = crossing.map(async ({ step, source, target }): Promise<UnreadableStreams[]> => {
       const isShort = hasShortLengths(target.info);
@@ -120,7 +120,7 @@ export const streamLengthsRule: Rule = {
         [
           upgrade,
           asAlternative(
-            say`Or copy the keys to another cluster with ${advice`trib sync`}, which converts them.`,
+            say`Or copy the keys to another cluster, which converts them: ${advice`trib sync NEW_HOST:PORT --from ${source.name}`}`,
           ),
           asAlternative(withFlag('To go on anyway, add --allow-data-loss.', '--allow-data-loss')),
         ],

@@ -135,7 +135,7 @@ describe.each<[string, 'separate' | 'unknown' | 'shared', SetUp, OperationOption
   it('for a node that was reset', async () => {
     const { topology, spare, received } = await start(setUp);
     const events: unknown[] = [];
-    const restarts = { topology, earlierIds: [], copied: new Set<string>(), vet: async () => [] };
+    const restarts = { topology, earlier: [], copied: new Set<string>(), vet: async () => [] };
     const { separateVolumes } = options;
     await emptyFiles(
       spare,

@@ -92,6 +92,14 @@ export function needsPassword({ view }: ClusterNode): boolean | undefined {
   return view?.users?.has('default') ? !isOpen({ users: view.users }, 'default') : undefined;
 }
 
+export type Persistence = 'appendonly' | 'save';
+
+/** The setting by which the node saves its data, or undefined if it shows none. */
+export function persistenceOf({ view }: ClusterNode): Persistence | undefined {
+  if (view?.info?.get('aof_enabled') === '1') return 'appendonly';
+  return view?.settings?.get('save') ? 'save' : undefined;
+}
+
 export interface AcceptedRisks {
   readonly allowDowntime?: boolean | undefined;
   readonly allowDataLoss?: boolean | undefined;

@@ -17,6 +17,10 @@ export function parseUsers(lines: readonly string[]): Users {
   return new Map(entriesOf('user').map(([name, rules]) => [name, withRoles(rules)]));
 }
 
+export function enabledUsers(users: Users): string[] {
+  return [...users].flatMap(([name, rules]) => (rules.includes('on') ? [name] : []));
+}
+
 /** True if the user may run every command on every key. */
 export function isUnrestricted(rules: readonly string[]): boolean {
   return rules.includes('+@all') && rules.includes('~*') && !rules.some((rule) => rule.startsWith('-'));
@@ -51,7 +55,7 @@ export function compareUsers(
       .filter((rule) => compared.test(rule))
       .sort()
       .join(' ');
-  const names = [...wanted].flatMap(([name, rules]) => (rules.includes('on') ? [name] : []));
+  const names = enabledUsers(wanted);
   return {
     missing: names.filter((name) => !found.has(name)),
     different: names.filter(

@@ -9,6 +9,7 @@ import {
   downtimeOf,
   lastingKeys,
   needsPassword,
+  persistenceOf,
   refuseRisks,
   whyUnsteady,
 } from '../../cluster/checks/restart-risks.ts';
@@ -21,9 +22,11 @@ import {
   type Topology,
 } from '../../cluster/model/topology.ts';
 import { seedsOf } from '../../cluster/remedies/remedy.ts';
+import { enabledUsers } from '../../cluster/settings/acl-users.ts';
 import { advice, asState, say } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
 import { type PlainPlan, plainPlan, refTo, type Step } from '../../plan/plan.ts';
+import type { Restart } from '../../plan/steps/restart.ts';
 
 /** Throws a TribError ("unsafe") if the cluster has a problem, or the restart has a risk that was not accepted. */
 export function planRestart(topology: Topology, accepted: AcceptedRisks): PlainPlan {
@@ -42,7 +45,7 @@ export function planRestart(topology: Topology, accepted: AcceptedRisks): PlainP
       keys: lastingKeys(node),
       handsOver: replaced.includes(node),
       downtime: downtimeOf(topology, node) !== undefined,
-      ...(needsPassword(node) && { hadPassword: true }),
+      ...setupOf(node),
     }),
   );
   const failBacks = replaced.map(
@@ -54,6 +57,16 @@ export function planRestart(topology: Topology, accepted: AcceptedRisks): PlainP
     }),
   );
   return plainPlan('restart', topology.seed, [...restarts, ...failBacks]);
+}
+
+/** Records what a restart could lose, so that a resumed run can tell what has changed on the nodes that are done. */
+function setupOf(node: ClusterNode): Pick<Restart, 'hadPassword' | 'hadUsers' | 'hadPersistence'> {
+  const [hadUsers, hadPersistence] = [enabledUsers(node.view?.users ?? new Map()), persistenceOf(node)];
+  return {
+    ...(needsPassword(node) && { hadPassword: true }),
+    ...(hadUsers.some((name) => name !== 'default') && { hadUsers }),
+    ...(hadPersistence && { hadPersistence }),
+  };
 }
 
 function refuseUnsteady(topology: Topology): void {

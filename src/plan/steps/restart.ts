@@ -3,6 +3,7 @@
  * roles change while they run. How a node is restarted is never part of a plan.
  */
 import * as v from 'valibot';
+import type { Persistence } from '../../cluster/checks/restart-risks.ts';
 import { type ClusterNode, nodeById, type Topology } from '../../cluster/model/topology.ts';
 import { type NodeRef, nameOfRef, none, on, type StepKind } from './step-kind.ts';
 import { carriesNoKeys, keepsKeysAndRoles, nodeIfBlank } from './traits.ts';
@@ -20,6 +21,10 @@ export interface Restart {
   readonly downtime: boolean;
   /** It refused clients without a password when the plan was made. */
   readonly hadPassword?: boolean;
+  /** The names of its enabled users when the plan was made, unless there was only the default user. */
+  readonly hadUsers?: readonly string[];
+  /** How it saved its data when the plan was made, if at all. */
+  readonly hadPersistence?: Persistence;
 }
 
 /** Makes a node the master of its shard again. */
@@ -40,6 +45,8 @@ export const restartKind: StepKind<Restart> = {
     handsOver: flag,
     downtime: flag,
     hadPassword: v.optional(flag),
+    hadUsers: v.optional(v.array(text)),
+    hadPersistence: v.optional(v.picklist(['appendonly', 'save'])),
   }),
   describe: ({ node, handsOver, downtime }) =>
     `restart ${nameOfRef(node)}${handsOver ? ' after a replica has taken over' : ''}${downtime ? ', with downtime' : ''}`,

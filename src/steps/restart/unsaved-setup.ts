@@ -1,12 +1,14 @@
 /** Checks that a node has returned from its restart with its users and its persistence. Either may have been set, but not saved. */
 
 import { ifFailed } from '../../client/command.ts';
+import { persistenceOf } from '../../cluster/checks/restart-risks.ts';
 import { type ClusterNode, nameOfNode, nodeById } from '../../cluster/model/topology.ts';
 import { seedsOf } from '../../cluster/remedies/remedy.ts';
 import { compareUsers, parseUsers, type Users } from '../../cluster/settings/acl-users.ts';
 import { advice, asAlternative, asState, say, type Text } from '../../core/advice.ts';
 import { listOf } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
+import type { Restart } from '../../plan/steps/restart.ts';
 import { nameOfServer } from '../../protocol/text/server-replies.ts';
 import type { Observer } from './observer.ts';
 
@@ -14,6 +16,11 @@ export interface NodeSetup {
   readonly node: ClusterNode;
   /** Undefined if ACL LIST is denied. */
   readonly users: Users | undefined;
+}
+
+/** A node that an earlier run has restarted, with the step that knows how it was before. */
+interface Model extends NodeSetup {
+  readonly step: Restart;
 }
 
 export async function askNodeSetup(node: ClusterNode, { pool }: Observer): Promise<NodeSetup> {
@@ -26,30 +33,33 @@ export async function askNodeSetup(node: ClusterNode, { pool }: Observer): Promi
 
 /**
  * Throws a TribError ("failed") at the first node that differs. A restart is also how a changed file takes effect, so a
- * resumed run accepts what a node has that was restarted before.
+ * resumed run accepts a change that the restart of an earlier node has made too.
  */
 export async function refuseOtherSetup(before: NodeSetup, observer: Observer): Promise<void> {
   const { topology, name, context } = observer;
   const now = await askNodeSetup(observer.node, observer);
   const [users, lacking] = [differingUsers(before, now), lostPersistence(before.node, now.node)];
   if (users.length === 0 && lacking === undefined) return;
-  const earlier = context.restarts.earlierIds.flatMap((id) => nodeById(topology, id) ?? []);
-  const models = await Promise.all(earlier.map((node) => askNodeSetup(node, observer)));
-  const isLike = (model: NodeSetup): boolean =>
-    model.users !== undefined && differingUsers(model, now).length === 0;
+  const { earlier } = context.restarts;
+  const models = await Promise.all(
+    earlier.flatMap((step) => {
+      const node = nodeById(topology, step.node.id);
+      return node ? [askNodeSetup(node, observer).then((setup): Model => ({ ...setup, step }))] : [];
+    }),
+  );
   const faults: { readonly text: string; readonly remedy: Text }[] = [];
-  const [seeds, other] = [
-    seedsOf(topology),
-    topology.nodes.find(
-      ({ id, view }) => view && id !== now.node.id && !context.restarts.earlierIds.includes(id),
-    ),
-  ];
-  if (users.length > 0 && !models.some(isLike))
+  const seeds = seedsOf(topology);
+  const other = topology.nodes.find(
+    ({ id, view }) => view && id !== now.node.id && !earlier.some(({ node }) => node.id === id),
+  );
+  if (users.some((user) => !models.some((model) => showsChangeOf(user, model, before, now))))
     faults.push({
       text: `with other users than before (${listOf('user', users)})`,
       remedy: say`To give it the former users, and save them on all nodes: ${advice`trib acl sync ${seeds} --from ${other ? nameOfNode(other) : 'NODE'} --prune --rewrite --yes`}`,
     });
-  if (lacking !== undefined && !earlier.some((node) => lostPersistence(before.node, node) !== undefined))
+  const hasLostToo = ({ step, node }: Model): boolean =>
+    step.hadPersistence === lacking?.setting[0] && persistenceOf(node) !== step.hadPersistence;
+  if (lacking !== undefined && !models.some(hasLostToo))
     faults.push({
       text: `without its ${lacking.what}`,
       remedy: say`To turn that on again, and save it on all nodes: ${advice`trib config set ${seeds} ${lacking.setting} --rewrite --yes`}`,
@@ -66,6 +76,13 @@ export async function refuseOtherSetup(before: NodeSetup, observer: Observer): P
       ),
     ],
   });
+}
+
+/** True if the restart of the model has done to this user what the present restart has. */
+function showsChangeOf(user: string, model: Model, before: NodeSetup, now: NodeSetup): boolean {
+  const has = ({ users }: NodeSetup): boolean => users?.get(user)?.includes('on') === true;
+  const had = (model.step.hadUsers ?? ['default']).includes(user);
+  return model.users !== undefined && had === has(before) && !differingUsers(model, now).includes(user);
 }
 
 function differingUsers(one: NodeSetup, other: NodeSetup): string[] {

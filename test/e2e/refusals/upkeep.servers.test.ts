@@ -2,7 +2,7 @@
 
 import { chmodSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import { describe, expect, it } from 'vitest';
+import { assert, describe, expect, it } from 'vitest';
 import { apply, restart, type TribError } from '../../../src/index.ts';
 import { RawConnection } from '../../helpers/clients/raw-connection.ts';
 import { fc, forAll } from '../../helpers/data/for-all.ts';
@@ -80,6 +80,47 @@ describe('A rolling restart', () => {
       const error = await running().catch((cause: TribError) => `${cause.message} ${cause.hint}`);
       expect(error).toMatch(text);
       expect(plan && (await apply({ plan, restartNode }))).toMatchObject({ outcome: 'done' });
+    },
+  );
+
+  it.each([
+    [['ACL', 'SETUSER', 'app', 'on', '>secret'], 'other users than before (user app)'],
+    [['CONFIG', 'SET', 'appendonly', 'yes'], 'without its append only file'],
+  ])(
+    'that is resumed for another reason still stops at a master that has forgotten %j',
+    needs('redis-7.4'),
+    async (change, text) => {
+      await using servers = await shardOf('redis-7.4');
+      const [seed = ''] = servers.addresses;
+      await textAt(seed, ...change);
+      const restartNode = restarting(servers, 'redis-7.4');
+      const onlyReplica = async (node: { readonly port: number }): Promise<void> => {
+        if (seed.endsWith(`:${node.port}`)) throw new Error('No route to host');
+        await restartNode(node);
+      };
+      const { plan } = await restart({ seeds: seed, dryRun: true });
+      assert(plan);
+      await expect(apply({ plan, restartNode: onlyReplica })).rejects.toThrow('No route to host');
+      await expect(apply({ plan, restartNode })).rejects.toThrow(text);
+    },
+  );
+
+  it.each([
+    [16_378, /stream "events".*Run Redis 8\.8\.5 or newer/s],
+    [16_377, /^done$/],
+  ])(
+    'to Redis 8.8.0 with a message of %i bytes ends with %s',
+    needs('redis-7.4', 'redis-8.8'),
+    async (bytes, ending) => {
+      await using servers = await shardOf('redis-7.4');
+      const [seed = ''] = servers.addresses;
+      await textAt(seed, 'XADD', 'events', '1-1', 'body', 'x'.repeat(bytes));
+      const upgrade = restart({ seeds: seed, restartNode: restarting(servers, 'redis-8.8') });
+      const said = await upgrade.then(
+        ({ outcome }) => outcome,
+        (error: TribError) => `${error.message} ${error.hint}`,
+      );
+      expect(said).toMatch(ending);
     },
   );
 });

@@ -63,7 +63,7 @@ export function stepContext(pool: ClientPool, given: Partial<MoveContext> = {}):
     },
     restarts: {
       topology: { seed: { host: '', port: 0 }, nodes: [] },
-      earlierIds: [],
+      earlier: [],
       copied: new Set<string>(),
       vet: async () => [],
     },
