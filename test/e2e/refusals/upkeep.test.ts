@@ -70,3 +70,12 @@ it.each([
     stderr: expect.stringContaining('trib needs Node.js 26 or newer, and this is Node.js 24.16.0.'),
   });
 });
+
+it('create names all nodes that it cannot reach', async () => {
+  const { seed } = await clusterOf();
+  const { code, text } = await run(`create 127.0.0.1:1 127.0.0.1:2 ${seed} --yes`);
+  expect([code, text.match(/127\.0\.0\.1:[12]\b/g)]).toEqual([
+    3,
+    expect.arrayContaining(['127.0.0.1:1', '127.0.0.1:2']),
+  ]);
+});
