@@ -1,13 +1,8 @@
 /** Remembers for one operation what discovery has found out about servers and their addresses. */
 
 import { groupBy } from '../core/collections.ts';
-import type { TribError } from '../core/errors.ts';
 import { type Address, formatAddress } from '../protocol/text/addresses.ts';
-import { replicationIdOf } from '../protocol/text/history.ts';
-import type { InfoFields } from '../protocol/text/info.ts';
 import type { NodeLine } from '../protocol/text/nodes.ts';
-import type { Commands, Reply } from './command.ts';
-import type { Connection } from './connection.ts';
 import { Liveness } from './liveness.ts';
 import { peerOfLine } from './peer.ts';
 
@@ -17,36 +12,13 @@ export interface Detour {
   readonly announced: Address | undefined;
 }
 
-/** Lets the requests of a run pass only while its lock lasts. */
-export interface Gate {
-  /** The error with which they fail afterwards. */
-  readonly expiry: TribError | undefined;
-  /** Is aborted then. */
-  readonly signal: AbortSignal;
-  send(connection: Connection, commands: Commands, timeoutMs: number): Promise<Reply[]>;
-}
-
 export class Directory {
-  gate: Gate | undefined;
   /** By node ID. A run ID is cheaper to ask for, and a node tells it even while it loads its data. */
   readonly runIds = new Map<string, string>();
   /** The IDs of the nodes whose run ID has changed. */
   readonly restarted = new Set<string>();
-  /** By node ID: the run ID and key count of each target when the latest plan had its keys counted. */
-  readonly countedTargets = new Map<string, { readonly runId: string; readonly keys: number }>();
   /** By node ID. */
   readonly detours = new Map<string, Detour>();
-  /**
-   * Maps an address to the ID of the node that had it in the earlier run of a repeated command, and has
-   * moved.
-   */
-  readonly formerHolders = new Map<string, string>();
-  /** The replication IDs of masters that were replaced while they were cut off from the cluster. */
-  readonly cutOff = new Set<string>();
-  /** The IDs of the masters whose failover this run has followed. One that had no slots returns as a master. */
-  readonly replaced = new Set<string>();
-  /** The IDs of nodes to which the running plan moves no keys. Without slots, they have none. */
-  readonly nonTargets = new Set<string>();
   /** False while all nodes that have answered are bundled ones, which usually hold the data of a test. */
   hasRealServers = false;
   readonly #shared = new Set<string>();
@@ -55,11 +27,22 @@ export class Directory {
   /** IDs of the nodes that were masters without slots when they last worked. */
   readonly #emptyMasters = new Set<string>();
   readonly #marked = new Set<Liveness>();
+  readonly #expectsNoKeys: (id: string) => boolean;
   #ofSource: Directory | undefined;
+
+  /** `expectsNoKeys` is true for a master that cannot have received keys while it had no slots. */
+  constructor(expectsNoKeys: (id: string) => boolean = () => false) {
+    this.#expectsNoKeys = expectsNoKeys;
+  }
 
   noteRunId(id: string, runId: string): void {
     if ((this.runIds.get(id) ?? runId) !== runId) this.restarted.add(id);
     this.runIds.set(id, runId);
+  }
+
+  /** From now on, `restarted` has only later restarts. */
+  forgetRestarts(): void {
+    this.restarted.clear();
   }
 
   /** The source of an import or a sync may be in another network, where the same addresses mean other servers. */
@@ -75,11 +58,6 @@ export class Directory {
 
   noteShared(address: Address): void {
     this.#shared.add(formatAddress(address));
-  }
-
-  /** Undefined for a master that does not know yet that it has been replaced: what it has no longer counts. */
-  unlessCutOff(info: InfoFields | undefined): InfoFields | undefined {
-    return this.cutOff.has(replicationIdOf(info) ?? '') ? undefined : info;
   }
 
   get hasOverdueRequest(): boolean {
@@ -104,8 +82,7 @@ export class Directory {
       else this.#emptyMasters.delete(id);
     }
     if (failedIds.size === 0 && this.#marked.size === 0) return;
-    const mayImport = (id: string): boolean =>
-      this.#emptyMasters.has(id) && !this.nonTargets.has(id) && !this.replaced.has(id);
+    const mayImport = (id: string): boolean => this.#emptyMasters.has(id) && !this.#expectsNoKeys(id);
     const isDispensable = ({ id, slots, masterId }: NodeLine): boolean =>
       failedIds.has(id) && slots.length === 0 && !failedIds.has(masterId) && !mayImport(id);
     // A new node may have the address of a failed one.

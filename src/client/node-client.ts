@@ -29,6 +29,7 @@ import {
 import type { Connection } from './connection.ts';
 import { Connector, Link } from './connector.ts';
 import { Directory } from './directory.ts';
+import type { Gateway } from './gate.ts';
 import { askKeyspace, lackingKeyspace } from './keyspace-section.ts';
 import type { Liveness } from './liveness.ts';
 import { Occupancy } from './occupancy.ts';
@@ -72,6 +73,7 @@ export interface Relations {
   readonly link?: Link | undefined;
   readonly capacity?: Capacity | undefined;
   readonly directory?: Directory | undefined;
+  readonly gateway?: Gateway | undefined;
 }
 
 export class NodeClient {
@@ -81,6 +83,7 @@ export class NodeClient {
   readonly allowance: Allowance;
   readonly occupancy: Occupancy;
   readonly directory: Directory;
+  readonly #gateway: Gateway | undefined;
   readonly #liveness: Liveness;
   readonly #first: NodeClient;
   readonly #options: ClientOptions;
@@ -98,6 +101,7 @@ export class NodeClient {
     this.allowance = capacity.allowance;
     this.occupancy = capacity.occupancy;
     this.directory = relations.directory ?? first?.directory ?? new Directory();
+    this.#gateway = relations.gateway ?? (first && first.#gateway);
     this.#liveness = this.directory.livenessAt(address);
     this.#proof = proof;
     this.#link = link;
@@ -343,7 +347,7 @@ export class NodeClient {
   }
 
   #write(connection: Connection, commands: Commands, timeoutMs: number): Promise<Reply[]> {
-    return this.directory.gate?.send(connection, commands, timeoutMs) ?? connection.send(commands, timeoutMs);
+    return this.#gateway?.gate?.send(connection, commands, timeoutMs) ?? connection.send(commands, timeoutMs);
   }
 
   /** The client whose connection can carry the requests of this one. */
@@ -398,7 +402,7 @@ export class NodeClient {
   }
 
   #connect(timeoutMs: number): Promise<Connection> {
-    const expiry = this.directory.gate?.expiry;
+    const expiry = this.#gateway?.gate?.expiry;
     return expiry === undefined ? this.#connector.connect(timeoutMs) : Promise.reject(expiry);
   }
 

@@ -2,10 +2,12 @@
  * Provides one client per node for the duration of an operation, and closes them together. Each of their connections
  * proves that it leads to that node.
  */
+
 import type { Clock } from '../core/clock.ts';
 import { type Address, formatAddress } from '../protocol/text/addresses.ts';
 import { Link } from './connector.ts';
 import { Directory } from './directory.ts';
+import { Gateway } from './gate.ts';
 import { Capacity, NodeClient } from './node-client.ts';
 import type { ClientOptions } from './options.ts';
 import type { Peer } from './peer.ts';
@@ -16,17 +18,29 @@ const shortTimeoutMs = 1000;
 /** Handshakes with all nodes at once take that long on a busy machine or a distant proxy. */
 const shortHandshakeTimeoutMs = 5000;
 
+interface Related {
+  readonly main?: ClientPool;
+  readonly gateway?: Gateway;
+}
+
 export class ClientPool {
   readonly clock: Clock;
   readonly options: ClientOptions;
   readonly directory: Directory;
+  readonly gateway: Gateway;
   readonly #clients = new Map<string, NodeClient>();
   readonly #places = new Map<string, { readonly link: Link; readonly capacity: Capacity }>();
   /** The pool that has the first connection to each node. */
   readonly #main: ClientPool;
   #isClosed = false;
 
-  constructor(options: ClientOptions, clock: Clock, directory = new Directory(), main?: ClientPool) {
+  constructor(
+    options: ClientOptions,
+    clock: Clock,
+    directory = new Directory(),
+    { main, gateway = new Gateway() }: Related = {},
+  ) {
+    this.gateway = gateway;
     this.#main = main ?? this;
     this.options = options;
     this.clock = clock;
@@ -65,7 +79,14 @@ export class ClientPool {
     const { tls, proxy } = this.options;
     const connectTimeoutMs = (tls ?? proxy) === undefined ? plainTimeoutMs : shortHandshakeTimeoutMs;
     const options = { ...this.options, retryTimeoutMs: 0, connectTimeoutMs };
-    return new ClientPool(options, this.clock, this.directory, this.#main);
+    return new ClientPool(options, this.clock, this.directory, { main: this.#main, gateway: this.gateway });
+  }
+
+  /** Returns a pool with its own connections to the same nodes, and with these options changed. The caller closes it. */
+  with(options: Partial<ClientOptions>): ClientPool {
+    return new ClientPool({ ...this.options, ...options }, this.clock, this.directory, {
+      gateway: this.gateway,
+    });
   }
 
   /** Later requests fail, so that none can keep the process alive. */
@@ -86,6 +107,7 @@ export class ClientPool {
         proof: peer && new Proof(peer, this.directory),
         link: purpose === '' ? link : undefined,
         directory: this.directory,
+        gateway: this.gateway,
         ...(isFirst ? { capacity } : { first: this.#main.#clientOf(peer, address, '') }),
       });
       if (this.#isClosed) client.close();

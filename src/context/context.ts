@@ -13,17 +13,27 @@ import type { MoveOptions, NodeRef, Plan, Shard, Step } from '../plan/plan.ts';
 import type { SlotSet } from '../protocol/slots/slot-set.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
 import type { ServerVersion } from '../protocol/text/server-replies.ts';
+import type { Pace } from '../throttle/pace.ts';
 import { note, type TribEvent } from './events.ts';
 import type { CrashWatch } from './guards/crash-watch.ts';
 import type { Guards } from './guards/guards.ts';
 import type { Job } from './jobs/job.ts';
+import type { Learned } from './learned.ts';
 import type { Observer } from './observer.ts';
 import type { OperationOptions } from './options.ts';
 import type { Restarts } from './restart-options.ts';
 import type { RulesInTransit } from './rules-in-transit.ts';
 
-/** The options of an operation, with their defaults, and what was opened for it. */
-export interface Context extends OperationOptions {
+/**
+ * What an operation passes down: the caller's options, the services that were opened for the run, and what the run has
+ * learned. Code that copies a context only narrows it, with its own signal, time limit or listener, or with fewer rights.
+ */
+export interface Context<Options extends OperationOptions = OperationOptions> extends Services {
+  readonly options: Options;
+  readonly learned: Learned;
+}
+
+interface Services {
   readonly pool: ClientPool;
   readonly clock: Clock;
   readonly random: Random;
@@ -38,16 +48,14 @@ export interface Context extends OperationOptions {
   readonly isJoinTimeoutGiven: boolean;
   /** ID of this run among the running jobs. */
   readonly jobId: string;
-  /** ID of the running sync that this run takes over from. Its lock is no obstacle. */
-  readonly predecessor?: string | undefined;
   /** Answers other trib processes once the run has locked its nodes. */
   readonly job: Job;
+  /** Undefined for work that neither a pause nor the throttle may hold up. */
+  readonly pace: Pace | undefined;
   readonly crashes: CrashWatch;
   readonly observer: Observer;
   /** Time since the operation began. */
   readonly elapsedMs: () => number;
-  /** The monotonic time at which this process has counted the keys that its plan deletes. */
-  readonly keysCountedMs?: number;
 }
 
 /** Only a running plan has this, so no key moves without guards. */
@@ -179,7 +187,7 @@ export interface Turn {
 
 /** For work that must be finished although the operator has interrupted. It still ends with the lock, since no request passes then. */
 export function uninterruptible<Given extends Context>(context: Given): Given {
-  return { ...context, signal: anySignal(context.pool.directory.gate?.signal) };
+  return { ...context, signal: anySignal(context.pool.gateway.gate?.signal) };
 }
 
 const maxShown = 10;
@@ -189,4 +197,12 @@ export function notReady(heading: string, reasons: readonly string[], hint?: Hin
   const more = reasons.length > maxShown ? [`and ${reasons.length - maxShown} more`] : [];
   const message = joinText([heading, ...reasons.slice(0, maxShown), ...more], '\n  ');
   return new TribError('timeout', message, { hint });
+}
+
+/** Returns the context with some options changed, as for a repair that is not saved. */
+export function withOptions<Given extends Context>(
+  context: Given,
+  changes: Partial<Given['options']>,
+): Given {
+  return { ...context, options: { ...context.options, ...changes } };
 }

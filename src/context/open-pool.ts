@@ -1,12 +1,18 @@
 /** Opens the connections of an operation. */
+
 import { CertificateNames } from '../client/certificate-names.ts';
+import type { Directory } from '../client/directory.ts';
 import { type ClientOptions, defaultClientOptions } from '../client/options.ts';
 import { ClientPool } from '../client/pool.ts';
 import { systemClock } from '../core/clock.ts';
 import type { OperationOptions, SeededOptions } from './options.ts';
 
 /** `defaults` apply unless the options override them. The caller closes the pool. */
-export function openPool(options: OperationOptions, defaults: Partial<ClientOptions> = {}): ClientPool {
+export function openPool(
+  options: OperationOptions,
+  defaults: Partial<ClientOptions> = {},
+  directory?: Directory,
+): ClientPool {
   const { credentials, tls, client, copySetup, clock = systemClock } = options;
   const names = new CertificateNames();
   names.noteGiven((options as Partial<SeededOptions>).seeds ?? []);
@@ -21,6 +27,7 @@ export function openPool(options: OperationOptions, defaults: Partial<ClientOpti
       tls,
     },
     clock,
+    directory,
   );
 }
 

@@ -10,6 +10,7 @@ import { type Finished, type TribEvent, warning } from '../context/events.ts';
 import { Guards } from '../context/guards/guards.ts';
 import type { Original } from '../context/guards/stops.ts';
 import { Lock } from '../context/jobs/lock.ts';
+import type { OperationOptions } from '../context/options.ts';
 import { RulesInTransit } from '../context/rules-in-transit.ts';
 import { sumOf } from '../core/collections.ts';
 import type { MoveContext } from '../move/context.ts';
@@ -50,17 +51,23 @@ import { Stalls } from './stalls/stalls.ts';
 import { surveyAgain } from './survey-again.ts';
 import type { Tally } from './tally.ts';
 
-export interface RunContext extends Context, EarlierRuns, LossListener {
+interface RunOptions extends OperationOptions, LossListener {
   /** The operator wants slots repaired although another process moves them. */
   readonly includeMoving?: boolean;
+}
+
+export type RunContext = Context<RunOptions>;
+
+/** Says how a plan relates to earlier runs, and to the other plans of its own run. */
+export interface Background extends EarlierRuns {
   /** Another plan follows, which reports what earlier runs have lost. */
-  readonly hasSequel?: boolean;
+  readonly hasNextPlan?: boolean;
   /** The plan finishes only the open slots of earlier moves, so their journals stay if they have a loss. */
   readonly leavesRest?: boolean;
   /** What the planner has to say of its choices. */
-  readonly planNotes?: readonly TribEvent[];
+  readonly planNotes?: readonly TribEvent[] | undefined;
   /** The failovers since the plan was made. */
-  readonly seenFailovers?: SeenFailovers;
+  readonly seenFailovers?: SeenFailovers | undefined;
 }
 
 /** What was known when the operator approved the plan. */
@@ -71,6 +78,7 @@ interface Approval {
   readonly approved: readonly PreflightResult[];
   readonly inspector: Inspector;
   readonly tally: Tally;
+  readonly background: Background;
 }
 
 /** What the stages of one run share. */
@@ -105,7 +113,7 @@ export async function* runApproved(
     const staying = await sampleStayingKeys(present, context);
     const stalls = yield* executeSteps(run, present);
     if (tally.isComplete) run.journal.folder?.forget(inherited.superseded);
-    if (!leavesReportToSequel(run, inherited)) yield* account(run, present, staying, stalls);
+    if (!leavesReportToNextPlan(run, inherited)) yield* account(run, present, staying, stalls);
     return tally.finished(tally.isComplete ? 'done' : 'interrupted');
   } finally {
     release(run);
@@ -118,7 +126,7 @@ export function excludesOtherJobs(plan: Plan): boolean {
 }
 
 export async function* savePlan(plan: Plan, context: Context): AsyncGenerator<TribEvent, void> {
-  const file = await context.savePlan?.(plan);
+  const file = await context.options.savePlan?.(plan);
   if (file !== undefined) yield { type: 'plan-saved', file };
 }
 
@@ -130,7 +138,7 @@ function beginRun(approval: Approval, context: RunContext): Run {
     plan,
     context,
     journal,
-    unsavedMasters: new UnsavedMasters(plan, journal, context),
+    unsavedMasters: new UnsavedMasters(plan, journal, context, approval.background),
     lock: new Lock(plan, approval.topology, context),
     guards: guardsOf(approval.facts, context),
     isReported: false,
@@ -168,7 +176,7 @@ const rivalsUnknown = warning(
 );
 
 async function* takeLock({ lock, context }: Run): AsyncGenerator<TribEvent, void> {
-  const ignoresLocks = context.includeMoving === true;
+  const ignoresLocks = context.options.includeMoving === true;
   await lock.announce();
   if (!ignoresLocks && !(await lock.refuseRivals())) yield rivalsUnknown;
   await lock.closeEarlierRuns({ ignoresLocks });
@@ -182,7 +190,7 @@ async function* checkAgain(run: Run): AsyncGenerator<TribEvent, Facts> {
   const { plan, facts, inspector, context } = run;
   const now = yield* surveyAgain(plan, run.topology, context.pool);
   // Without a question, a move has its lock moments after its preflight, which found no other job.
-  const isFresh = context.approve === undefined && excludesOtherJobs(plan);
+  const isFresh = context.options.approve === undefined && excludesOtherJobs(plan);
   const present = await (isFresh ? inspector.confirm(facts, now) : inspector.inspect(plan, now));
   yield* preflight(present, run.approved);
   return present;
@@ -190,12 +198,12 @@ async function* checkAgain(run: Run): AsyncGenerator<TribEvent, Facts> {
 
 /** Takes over what earlier runs have left, and records the state against which a later restart is judged. */
 async function* openJournal(
-  { plan, journal, unsavedMasters, context }: Run,
+  { plan, journal, unsavedMasters, context, background }: Run,
   topology: Topology,
 ): AsyncGenerator<TribEvent, Inherited> {
   yield* unsavedMasters.inherit(topology);
-  const inherited = await inheritJournal(journal, plan, topology, context);
-  context.pool.directory.restarted.clear();
+  const inherited = await inheritJournal(journal, plan, topology, context, background);
+  context.pool.directory.forgetRestarts();
   reviewElections(journal, topology);
   journal.beginInventories(inventoriesOf(plan.steps, topology));
   return inherited;
@@ -203,13 +211,15 @@ async function* openJournal(
 
 /** A step that fails leaves its error in the tally, because the keys are counted before it is thrown. */
 async function* executeSteps(run: Run, present: Facts): AsyncGenerator<TribEvent, Stalls> {
-  const { plan, approved, lock, tally, journal, context } = run;
+  const { plan, approved, lock, tally, journal, background } = run;
   const running = contextOfSteps(run, present);
   const volatileIds = present.flows
     .filter(({ step, target }) => step.kind === 'move-slots' && !hasAppendOnlyFile(target.info))
     .map(({ target }) => target.id);
   const stalls = new Stalls({ plan, topology: present.topology, approved, lock, tally }, running);
-  tally.failure = await stalls.execute((rest, own) => execute(rest, own, volatileIds, context.seenFailovers));
+  tally.failure = await stalls.execute((rest, own) =>
+    execute(rest, own, volatileIds, background.seenFailovers),
+  );
   yield* unsettledRules(running.rulesInTransit?.pending ?? [], plan).map(warning);
   if (!tally.isComplete) yield* leftoverWarnings(journal);
   return stalls;
@@ -233,7 +243,7 @@ function contextOfSteps(run: Run, present: Facts): Omit<MoveContext, 'failovers'
     orphans: orphansIn(topology),
     received: SlotSet.fromRanges([
       ...stepsOf(plan.steps, 'move-slots').flatMap(({ slots }) => slots),
-      ...(context.earlierTargets ?? []).flatMap(({ id }) => nodeById(topology, id)?.slots ?? []),
+      ...(run.background.earlierTargets ?? []).flatMap(({ id }) => nodeById(topology, id)?.slots ?? []),
     ]),
     atomic: atomicOf(present),
     copyBudget: present.copying && new CopyBudget(present.copying),
@@ -242,9 +252,9 @@ function contextOfSteps(run: Run, present: Facts): Omit<MoveContext, 'failovers'
 }
 
 /** This plan has only recovered from earlier runs, and the one that follows reports their losses. */
-function leavesReportToSequel({ context, tally, journal }: Run, { left }: Inherited): boolean {
+function leavesReportToNextPlan({ background, tally, journal }: Run, { left }: Inherited): boolean {
   const hasLosses = journal.damage.length + journal.reported.length > 0;
-  return context.hasSequel === true && left.length > 0 && tally.isComplete && hasLosses;
+  return background.hasNextPlan === true && left.length > 0 && tally.isComplete && hasLosses;
 }
 
 /** Counts the keys, and then throws the error of a step together with the losses. */
@@ -258,10 +268,13 @@ async function* account(
   const { reported } = journal;
   yield* await noteRestarts(plan, present.topology, journal, context.pool);
   const records = { tally, guards, staying, journal };
-  const losses = yield* stalls.read(() => accountForKeys(present, records, context.pool));
+  const losses = yield* stalls.read(() => accountForKeys(present, records, context));
   const failure = withLosses(tally.failure, losses);
   run.isReported = true;
-  context.onLosses?.(reportedLosses(reported, losses.errors, failure), tally.isComplete ? plan : undefined);
+  context.options.onLosses?.(
+    reportedLosses(reported, losses.errors, failure),
+    tally.isComplete ? plan : undefined,
+  );
   if (failure !== undefined) throw failure;
   for (const message of await askIndexesLeft(present, context.pool)) yield warning(message);
 }
@@ -270,11 +283,20 @@ async function* account(
  * Ends the run however it went. The journal, and the records of targets that have not saved, stay for as long
  * as a later run needs them: until the whole move is done and the operator has been told of its losses.
  */
-function release({ tally, unsavedMasters, journal, guards, lock, context, isReported }: Run): void {
+function release({
+  tally,
+  unsavedMasters,
+  journal,
+  guards,
+  lock,
+  context,
+  background,
+  isReported,
+}: Run): void {
   // If this plan has only closed open slots, the run that moves the rest has to repeat the verdict.
-  const isPlanDone = tally.isComplete && context.leavesRest !== true;
+  const isPlanDone = tally.isComplete && background.leavesRest !== true;
   // Such a repair has nothing to pass on if it has inherited no journal and no record from an earlier run.
-  const isOver = isPlanDone || (tally.isComplete && !context.left?.length && !unsavedMasters.hasEarlier);
+  const isOver = isPlanDone || (tally.isComplete && !background.left?.length && !unsavedMasters.hasEarlier);
   if (isReported && isOver && !context.signal.aborted) unsavedMasters.remove();
   else unsavedMasters.leave({ isReported });
   journal.close({ isReported, isPlanDone });

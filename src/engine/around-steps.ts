@@ -132,6 +132,6 @@ async function reuniteShards(context: Running): Promise<void> {
 
 /** A run without its claim reaches no node, and must not record that as a doubt. */
 export function refuseExpired({ pool }: Running): void {
-  const expiry = pool.directory.gate?.expiry;
+  const expiry = pool.gateway.gate?.expiry;
   if (expiry !== undefined) throw expiry;
 }

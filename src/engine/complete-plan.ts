@@ -31,13 +31,14 @@ export async function completePlan(
   given: Plan,
   topology: Topology,
   inspector: Inspector,
-  context: Context & EarlierRuns,
+  context: Context,
+  earlier: EarlierRuns,
 ): Promise<Facts> {
-  const facts = await withProtections(given, [], topology, inspector, context);
+  const facts = await withProtections(given, [], topology, inspector, context, earlier);
   const misplaced = await askMisplacedKeys(facts, context.pool);
   if (misplaced.length === 0) return facts;
   const staying = misplaced.map(({ master }) => master.id);
-  return { ...(await withProtections(given, staying, topology, inspector, context)), misplaced };
+  return { ...(await withProtections(given, staying, topology, inspector, context, earlier)), misplaced };
 }
 
 /** `staying`: IDs of masters that must not follow their last slot. */
@@ -46,17 +47,19 @@ async function withProtections(
   staying: readonly string[],
   topology: Topology,
   inspector: Inspector,
-  context: Context & EarlierRuns,
+  context: Context,
+  earlier: EarlierRuns,
 ): Promise<Facts> {
-  const { allowEviction, ignoreLaggingReplicas, replicaTimeoutMs, redirectTimeMs, maxLoadPercent } = context;
-  const { durable, failOnDoubt } = context;
+  const { allowEviction, ignoreLaggingReplicas, replicaTimeoutMs, redirectTimeMs, maxLoadPercent } =
+    context.options;
+  const { durable, failOnDoubt } = context.options;
   const options = {
     ...given.options,
     // A move that began with --durable keeps it.
     ...(durable !== undefined && given.options.durable !== true && { durable }),
     ...(failOnDoubt !== undefined && { failOnDoubt }),
-    ...(context.noSave === true && { noSave: true }),
-    ...(context.noPromote === true && { noPromote: true }),
+    ...(context.options.noSave === true && { noSave: true }),
+    ...(context.options.noPromote === true && { noPromote: true }),
     ...(allowEviction === true && { allowEviction }),
     ...(ignoreLaggingReplicas === true && { ignoreLaggingReplicas }),
     ...(replicaTimeoutMs !== undefined && { replicaTimeoutMs }),
@@ -88,7 +91,7 @@ async function withProtections(
     { ...given, ...standalone, ...(listed.length > 0 && { listed }), options, steps },
     members,
   );
-  const { earlierPlan } = context;
+  const { earlierPlan } = earlier;
   const barred = withTemporarySettings(pinned, { followers, unsure }, earlierPlan, topology);
   const held = withShards(barred, topology);
   const facts = await inspector.inspect(held, topology);

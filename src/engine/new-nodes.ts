@@ -32,7 +32,7 @@ export async function withSetups(given: Facts, inspector: Inspector, context: Co
  * Returns the steps that copy a setup and have the operator's consent. Consent that a saved plan records also
  * covers copying again after the node has restarted.
  */
-async function approvedCopies(facts: Facts, { copySetup }: Context): Promise<CopySetup[]> {
+async function approvedCopies(facts: Facts, { options: { copySetup } }: Context): Promise<CopySetup[]> {
   const copies = setupSteps(facts);
   const approved = copies.filter(({ target }) =>
     facts.plan.newNodes?.some(({ node, copiesSetup }) => node.id === target.id && copiesSetup),
@@ -46,7 +46,11 @@ async function approvedCopies(facts: Facts, { copySetup }: Context): Promise<Cop
 /**
  * Records the new nodes in the plan, because the plan of a repeated command may have no step that adds them.
  */
-function withNewNodes(plan: Plan, newcomers: readonly NewcomerFacts[], { copySetup }: Context): Plan {
+function withNewNodes(
+  plan: Plan,
+  newcomers: readonly NewcomerFacts[],
+  { options: { copySetup } }: Context,
+): Plan {
   const byId = new Map(plan.newNodes?.map((one) => [one.node.id, one]));
   for (const { setup, model, isMember } of newcomers) {
     const [{ node }, runId] = [setup, runIdOf(setup.info)];

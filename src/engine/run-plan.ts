@@ -4,6 +4,7 @@
  */
 
 import { answeringNodes, type Topology } from '../cluster/model/topology.ts';
+import { withOptions } from '../context/context.ts';
 import type { Finished, TribEvent } from '../context/events.ts';
 import { Lock } from '../context/jobs/lock.ts';
 import { refuseBesideJobs, refuseBesideSync } from '../context/jobs/refuse-beside-jobs.ts';
@@ -18,7 +19,13 @@ import { estimateCost } from '../preflight/cost.ts';
 import { isWritten } from '../preflight/facts.ts';
 import { Inspector } from '../preflight/inspector.ts';
 import { preflight } from '../preflight/rules.ts';
-import { excludesOtherJobs, type RunContext, runApproved, savePlan } from './approved-run.ts';
+import {
+  type Background,
+  excludesOtherJobs,
+  type RunContext,
+  runApproved,
+  savePlan,
+} from './approved-run.ts';
 import { completePlan } from './complete-plan.ts';
 import { withSetups } from './new-nodes.ts';
 import { untilReplicasSync } from './new-replicas.ts';
@@ -33,10 +40,11 @@ export async function* runPlan(
   given: Plan,
   topology: Topology,
   context: RunContext,
+  background: Background = {},
 ): AsyncGenerator<TribEvent, Finished> {
   const failures = context.observer.watchFailFlags(answeringNodes(topology), context.emit);
   try {
-    return yield* approveAndRun(given, topology, context);
+    return yield* approveAndRun(given, topology, context, background);
   } finally {
     failures.stop();
   }
@@ -46,10 +54,11 @@ async function* approveAndRun(
   given: Plan,
   topology: Topology,
   context: RunContext,
+  background: Background,
 ): AsyncGenerator<TribEvent, Finished> {
   const tally = new Tally(given, context.clock);
-  const isDry = context.dryRun === true;
-  if (!isDry) requireRestartMeans(given, context);
+  const isDry = context.options.dryRun === true;
+  if (!isDry) requireRestartMeans(given, context.options);
   // Spares the operator a question whose answer the lock would overrule.
   if (!isDry && excludesOtherJobs(given)) await refuseBesideJobs(context, topology);
   if (stepsOf(given.steps, 'import-keys').some(({ copy }) => !copy))
@@ -57,9 +66,10 @@ async function* approveAndRun(
 
   const unanswered = await unansweredWarnings(given, topology, context);
   const inspector = new Inspector(context);
-  const early = await completePlan(given, topology, inspector, context);
+  const early = await completePlan(given, topology, inspector, context, background);
   const synced = await untilReplicasSync(early, context);
-  const ready = synced === undefined ? early : await completePlan(given, synced, inspector, context);
+  const ready =
+    synced === undefined ? early : await completePlan(given, synced, inspector, context, background);
   const facts = await withSetups(ready, inspector, context);
   const { plan } = facts;
   const keysToMove = sumOf(facts.flows.filter(isWritten), ({ keys }) => keys);
@@ -71,14 +81,14 @@ async function* approveAndRun(
     ...(countMovedSlots(plan) > 0 && { keysToMove }),
     ...(cost && { cost }),
   };
-  yield* context.planNotes ?? [];
+  yield* background.planNotes ?? [];
   yield* unanswered;
-  yield* refuseBesideUnfinished(plan, topology, context);
+  yield* refuseBesideUnfinished(plan, topology, context, background);
   if (plan.steps.length === 0) {
-    if (isDry || !context.left?.length) return tally.finished('done');
+    if (isDry || !background.left?.length) return tally.finished('done');
     return yield* runApproved(
-      { facts, topology, approved: [], inspector, tally },
-      { ...context, savePlan: undefined },
+      { facts, topology, approved: [], inspector, tally, background },
+      withOptions(context, { savePlan: undefined }),
     );
   }
   const approved = yield* preflight(facts);
@@ -89,18 +99,18 @@ async function* approveAndRun(
     return tally.finished('planned');
   }
 
-  if (!context.signal.aborted && context.approve !== undefined) {
+  if (!context.signal.aborted && context.options.approve !== undefined) {
     await refuseLocked(plan, topology, context);
-    if (!(await context.approve(plan, topology))) return tally.finished('declined');
+    if (!(await context.options.approve(plan, topology))) return tally.finished('declined');
   }
-  return yield* runApproved({ facts, topology, approved, inspector, tally }, context);
+  return yield* runApproved({ facts, topology, approved, inspector, tally, background }, context);
 }
 
 /**
  * Looks for the locks of other runs without taking one. They also show a run whose user may not use Pub/Sub.
  */
 export async function refuseLocked(plan: Plan, topology: Topology, context: RunContext): Promise<void> {
-  if (context.includeMoving === true) return;
+  if (context.options.includeMoving === true) return;
   const lock = new Lock(plan, topology, context);
   await lock.refuseRivals().finally(() => lock.release());
 }

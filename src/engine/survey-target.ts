@@ -11,8 +11,8 @@ import { NotClustered } from '../survey/outage.ts';
 import { surveySettled } from './settle.ts';
 
 /** Slots may be moving, as long as the nodes come to agree. Throws a TribError. */
-export async function* surveyTarget(context: Context & TargetOptions): AsyncGenerator<TribEvent, Topology> {
-  const { seeds, standalone } = context;
+export async function* surveyTarget(context: Context<TargetOptions>): AsyncGenerator<TribEvent, Topology> {
+  const { seeds, standalone } = context.options;
   if (standalone && seeds.length > 1)
     throw new TribError('usage', `--standalone takes the address of one server, got ${seeds.length}.`);
   const topology = await surveySettled(context, seeds).catch(withFlagNamed);

@@ -5,6 +5,7 @@ import { bindQuestion } from '../client/dial.ts';
 import { ClientPool } from '../client/pool.ts';
 import { type Context, stillWaiting } from '../context/context.ts';
 import { note } from '../context/events.ts';
+import type { OperationOptions } from '../context/options.ts';
 import { joinText, orWithFlag } from '../core/advice.ts';
 import { formatDuration } from '../core/duration.ts';
 import { TribError } from '../core/errors.ts';
@@ -13,7 +14,7 @@ import { type Address, formatAddress } from '../protocol/text/addresses.ts';
 import { SharedAddress } from '../survey/addresses.ts';
 import { findNodeAt } from '../survey/ask-node.ts';
 
-export interface WaitForNodesOptions {
+export interface WaitForNodesOptions extends OperationOptions {
   /** How long to wait for the nodes to resolve, start and load their data. By default they must answer at once. */
   readonly waitForNodesMs?: number | undefined;
 }
@@ -28,10 +29,11 @@ const replyTimeoutMs = 2000;
  */
 export async function waitForNodes(
   addresses: readonly Address[],
-  context: Context & WaitForNodesOptions,
+  context: Context<WaitForNodesOptions>,
   whatElse: (pool: ClientPool) => Promise<string[]> = async () => [],
 ): Promise<void> {
-  const { clock, signal, emit, waitForNodesMs } = context;
+  const { clock, signal, emit } = context;
+  const { waitForNodesMs } = context.options;
   if (waitForNodesMs === undefined) return;
   const limit = formatDuration(waitForNodesMs);
   const connectTimeoutMs = Math.min(

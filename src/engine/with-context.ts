@@ -2,6 +2,7 @@
 
 import { asFailure, NotNow } from '../client/command.ts';
 import { dialProxy, ProxyWatch } from '../client/dial.ts';
+import { Directory } from '../client/directory.ts';
 import { refuseTlsPort } from '../client/tls-port.ts';
 import { Waiting } from '../client/waiting.ts';
 import type { Topology } from '../cluster/model/topology.ts';
@@ -10,6 +11,7 @@ import { note, type TribEvent } from '../context/events.ts';
 import { CrashWatch } from '../context/guards/crash-watch.ts';
 import { Job } from '../context/jobs/job.ts';
 import { nameJobsIn } from '../context/jobs/refuse-beside-jobs.ts';
+import { Learned } from '../context/learned.ts';
 import { Observer } from '../context/observer.ts';
 import { openPool } from '../context/open-pool.ts';
 import type { OperationOptions } from '../context/options.ts';
@@ -38,7 +40,7 @@ interface Extras {
  */
 export async function* withContext<Options extends OperationOptions>(
   options: Options,
-  operation: (context: Context & Options) => AsyncGenerator<TribEvent, void>,
+  operation: (context: Context<Options>) => AsyncGenerator<TribEvent, void>,
 ): AsyncGenerator<TribEvent, void> {
   refuseWrongLoad(options);
   const left = new AbortController();
@@ -137,7 +139,7 @@ function openContext<Options extends OperationOptions>(
   options: Options,
   { emit, handled }: Channel<TribEvent>,
   left: AbortSignal,
-): Context & Options {
+): Context<Options> {
   const {
     clock = systemClock,
     random = systemRandom,
@@ -152,31 +154,33 @@ function openContext<Options extends OperationOptions>(
   const signal = anySignal(left, options.signal);
   const onWait = (node: Address, reason: string): void =>
     emit({ type: 'retrying', node, reason, waitsFor: `${formatAddress(node)}: ${reason}` });
-  // An operation can pass its context to another as the options.
-  const isJoinTimeoutGiven =
-    (options as Partial<Context>).isJoinTimeoutGiven ?? options.joinTimeoutMs !== undefined;
+  const isJoinTimeoutGiven = options.joinTimeoutMs !== undefined;
   const onProgress = (example: string, isMilestone: boolean): void => {
     if (isMilestone) emit(note(`Waiting: ${example}.`));
     emit({ type: 'waiting', missing: 1, example });
   };
-  const pool = openPool(options, {
-    waiting: new Waiting({
-      clock,
-      timeoutMs: joinTimeoutMs,
-      followsLoads: !isJoinTimeoutGiven,
-      signal,
-      onWait,
-      onProgress,
-    }),
-    proxyWatch: new ProxyWatch(onWait),
-  });
+  const learned = new Learned();
+  const pool = openPool(
+    options,
+    {
+      waiting: new Waiting({
+        clock,
+        timeoutMs: joinTimeoutMs,
+        followsLoads: !isJoinTimeoutGiven,
+        signal,
+        onWait,
+        onProgress,
+      }),
+      proxyWatch: new ProxyWatch(onWait),
+    },
+    new Directory((id) => learned.expectsNoKeys(id)),
+  );
   const job = new Job({ pool, clock, jobId }, pace);
   const startMs = clock.monotonicMs();
   const elapsedMs = (): number => clock.monotonicMs() - startMs;
   return {
-    ...membersOf(options),
-    // An operation that this one runs has its own.
-    outcome: undefined,
+    options: membersOf(options),
+    learned,
     pool,
     clock,
     random,

@@ -31,7 +31,7 @@ import { differencesOf, setupFor } from './newcomers.ts';
 export async function askSetupFacts(
   { steps: [step] }: Plan,
   { nodes }: Topology,
-  { pool, secretValue }: Context,
+  { pool, options: { secretValue } }: Context,
 ): Promise<SetupFacts | undefined> {
   if (step?.kind !== 'set-config' && step?.kind !== 'copy-users') return undefined;
   // Loaded on demand, since it needs the crypto module.
@@ -52,7 +52,7 @@ export async function askSetupFacts(
 export async function askNewcomers(
   plan: Plan,
   topology: Topology,
-  { pool, copySetup }: Context,
+  { pool, options: { copySetup } }: Context,
 ): Promise<NewcomerFacts[]> {
   const joins = stepsOf(plan.steps, 'join').filter(({ node }) => !hasJoined(node, topology));
   const restarted = restartedNewNodes(plan, topology).filter(({ node }) => hasJoined(node, topology));

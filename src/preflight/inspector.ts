@@ -113,7 +113,7 @@ export class Inspector {
   async #inspect(plan: Plan, topology: Topology): Promise<Facts> {
     const { clock, pool, pace } = this.#context;
     this.#askedMs = clock.nowMs();
-    const sources = poolOfSource(pool, this.#context);
+    const sources = poolOfSource(pool, this.#context.options);
     const external = new Map<string, Peer>();
     const connect: Connect = (end, purpose) =>
       end.id === '' ? sources.at(external.get(keyOfEnd(end)) ?? end, purpose) : pool.at(end, purpose);
@@ -127,7 +127,7 @@ export class Inspector {
         present,
         topology,
         offered === undefined ? 'migrate' : 'atomic',
-        this.#context.credentials !== undefined,
+        this.#context.options.credentials !== undefined,
       );
       for (const { source } of planned)
         if (source?.id === '' && !external.has(keyOfEnd(source)))
@@ -174,7 +174,7 @@ export class Inspector {
         endedSubscriptions: await this.#subscriptions.find(present, topology, pool),
         plan,
         topology,
-        options: this.#context,
+        options: this.#context.options,
         flows,
         dialect,
         leftovers,
@@ -251,7 +251,7 @@ export class Inspector {
   async #measure(routes: readonly Route[], topology: Topology, connect: Connect): Promise<Flow[]> {
     const steps = groupBy(routes, ({ step }) => step);
     const measureStep = async ([step, own]: [Step, Route[]]): Promise<Flow[]> => {
-      const effort = effortFor(own, routes, this.#context.dryRun === true);
+      const effort = effortFor(own, routes, this.#context.options.dryRun === true);
       const name = JSON.stringify([
         step,
         effort,

@@ -44,7 +44,7 @@ export async function copyLibraries(step: CopyLibraries, context: StepContext): 
   const present = await librariesOf(target);
   const missing = step.libraries.filter((name) => !present.has(name));
   if (missing.length === 0) return 'already';
-  const external = step.isExternal ? poolOfSource(pool, context) : undefined;
+  const external = step.isExternal ? poolOfSource(pool, context.options) : undefined;
   const sources = external ?? pool;
   const libraries = await serverOfPlan(sources, step.source, step.sourceId)
     .then((source) => librariesOf(sources.at(source)))

@@ -76,7 +76,8 @@ class Deletion {
 
   /** The plan may be old, so the keys are counted again unless this process has just done that. */
   async #count(): Promise<void> {
-    const { clock, keysCountedMs = Number.NEGATIVE_INFINITY } = this.#context;
+    const { clock, learned } = this.#context;
+    const { keysCountedMs = Number.NEGATIVE_INFINITY } = learned;
     if (clock.monotonicMs() - keysCountedMs < countLastsMs) {
       this.#matching = this.#step.keys;
       return;

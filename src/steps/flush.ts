@@ -14,7 +14,8 @@ export async function withTimeToFlush<Result>(
   context: Context,
   send: (options: RequestOptions) => Promise<Result>,
 ): Promise<Result> {
-  const { pool, client } = context;
+  const { pool } = context;
+  const { client } = context.options;
   if (node.keyCount === 0 || client?.replyTimeoutMs !== undefined) return send({});
   const blocksMs = allowanceFor(node.keyCount, node.memory?.usedBytes);
   const timeoutMs = stallLimit(context).timeoutMs + blocksMs;

@@ -42,7 +42,7 @@ export async function reconnect({ nodes, forgotten }: Reconnect, context: StepCo
     until: (answer) => typeof answer !== 'string',
     giveUp: (reason) => new TribError('timeout', `Some nodes do not answer: ${reason as string}.`),
   })) as readonly NodeView[];
-  if (context.allowDataLoss !== true) refuseRivals(views);
+  if (context.options.allowDataLoss !== true) refuseRivals(views);
   const mayBeBanned =
     forgotten === true && views.some((view) => hasTrait(versionFrom(view), 'gossips-forgotten-nodes'));
   const masters = nodes.filter((_, index) => isMaster(ownLineOf(views[index]?.lines ?? [])));

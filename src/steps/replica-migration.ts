@@ -45,8 +45,7 @@ async function pin(node: NodeRef, context: StepContext): Promise<Outcome> {
 async function unpin({ node, emptiedId }: EmptiedMember, context: StepContext): Promise<'done'> {
   const hasDecided = async (): Promise<boolean> => {
     // A former master that is cut off from the cluster does not learn of it.
-    if (context.pool.directory.replaced.has(node.id) || (await presenceOf(node, context)) !== 'there')
-      return true;
+    if (context.learned.replaced.has(node.id) || (await presenceOf(node, context)) !== 'there') return true;
     const lines = await fetchNodes(context.pool.at(node)).catch(ifFailed([]));
     return !lines.some(({ id, slots }) => id === emptiedId && slots.length > 0);
   };

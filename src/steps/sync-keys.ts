@@ -49,7 +49,7 @@ async function takeOverStreams(
   ends: Ends,
   context: StepContext,
 ): Promise<Bridge | undefined> {
-  const [dir, jobId] = [step.stateDir, context.predecessor];
+  const [dir, jobId] = [step.stateDir, context.learned.predecessor];
   if (dir === undefined || jobId === undefined) return undefined;
   const bridge = new Bridge(ends.source);
   try {

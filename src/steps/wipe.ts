@@ -26,7 +26,7 @@ import { withTimeToFlush } from './flush.ts';
 export async function wipe(step: Wipe, context: StepContext): Promise<Outcome> {
   const { pool } = context;
   const oldIds = idsOf(wipedBy(step));
-  const mayFlush = wipesKeys(step) && context.allowDataLoss === true;
+  const mayFlush = wipesKeys(step) && context.options.allowDataLoss === true;
   const giveUp = (reason: string) => new TribError('timeout', `Not all nodes were reset: ${reason}.`);
   let left: readonly NodeView[] = [];
   const wait = new DataWait(context, joinLimit(context), () => wipedBy(step).map((node) => ({ node })));

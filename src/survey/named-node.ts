@@ -16,14 +16,22 @@ import { noMember } from './explain-node.ts';
 import { withHumanNames } from './human-names.ts';
 import { survey } from './survey.ts';
 
+/** The part of a run's context that is needed to find a node. */
+export interface Naming {
+  readonly pool: ClientPool;
+  /** `formerHolders` has the IDs of the nodes that have moved since an earlier run, by their former addresses. */
+  readonly learned?: { readonly formerHolders: ReadonlyMap<string, string> };
+}
+
 /** Throws a TribError ("usage") unless exactly one node matches. */
 export async function nodeNamed(
-  pool: ClientPool,
+  naming: Naming,
   topology: Topology,
   word: string,
   use: NodeUse = {},
 ): Promise<ClusterNode> {
-  const { nodes: found, outsider } = await lookUp(pool, topology, word);
+  const { pool } = naming;
+  const { nodes: found, outsider } = await lookUp(naming, topology, word);
   if (found.length === 1) return onlyMatch(topology, word, found);
   const named = await withHumanNames(pool, topology);
   if (found.length === 0) throw noMember(named, word.trim(), outsider, use);
@@ -43,13 +51,13 @@ export async function withNamedNode(
 }
 
 /** Like nodeNamed, but accepts only masters. */
-export async function masterNamed(pool: ClientPool, topology: Topology, word: string): Promise<ClusterNode> {
-  return findMaster(topology, (await nodeNamed(pool, topology, word)).id);
+export async function masterNamed(naming: Naming, topology: Topology, word: string): Promise<ClusterNode> {
+  return findMaster(topology, (await nodeNamed(naming, topology, word)).id);
 }
 
 /** All nodes that the word may mean. A host without a port means every node on it. Throws a TribError. */
-export async function nodesNamed(pool: ClientPool, topology: Topology, word: string): Promise<ClusterNode[]> {
-  return (await lookUp(pool, topology, word)).nodes;
+export async function nodesNamed(naming: Naming, topology: Topology, word: string): Promise<ClusterNode[]> {
+  return (await lookUp(naming, topology, word)).nodes;
 }
 
 interface Found {
@@ -58,12 +66,13 @@ interface Found {
   readonly outsider?: NodeView;
 }
 
-async function lookUp(pool: ClientPool, topology: Topology, given: string): Promise<Found> {
+async function lookUp(naming: Naming, topology: Topology, given: string): Promise<Found> {
+  const { pool } = naming;
   const word = given.trim();
   if (/^\d+$/.test(word) && topology.nodes.some(({ id }) => id.startsWith(word)))
     refuseAmbiguousNumber(await withHumanNames(pool, topology), word);
   const found = await nodesAt(pool, topology, word);
-  const former = await formerHolder(pool, topology, word);
+  const former = await formerHolder(naming, topology, word);
   if (former === undefined)
     return found.nodes.length > 0 ? found : { ...found, nodes: await nodesWithName(pool, topology, word) };
   if (found.nodes.some(({ id }) => id !== former.id)) throw addressTaken(word, former, topology);
@@ -74,10 +83,10 @@ async function lookUp(pool: ClientPool, topology: Topology, given: string): Prom
  * Returns the member that has left the address which the word names. `holders` has the IDs by such addresses.
  */
 export async function formerHolder(
-  pool: ClientPool,
+  { pool, learned }: Naming,
   topology: Topology,
   word: string,
-  holders: ReadonlyMap<string, string> = pool.directory.formerHolders,
+  holders: ReadonlyMap<string, string> = learned?.formerHolders ?? new Map(),
 ): Promise<ClusterNode | undefined> {
   const id = holders.get(word);
   if (id !== undefined || holders.size === 0) return nodeById(topology, id ?? '');

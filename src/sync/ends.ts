@@ -43,7 +43,7 @@ export function openSource(
   context: Context,
   fromDb = 0,
 ): Promise<DataSet> {
-  const pool = forReading(poolOfSource(context.pool, context));
+  const pool = forReading(poolOfSource(context.pool, context.options));
   return openDataSet(source, context, pool, fromMaster, fromDb).catch((cause: unknown) => {
     if (!(cause instanceof TribError) || cause.hint === undefined) throw cause;
     const hint = hintForSource(cause);

@@ -5,7 +5,7 @@
 
 import type { Commands, Reply } from '../client/command.ts';
 import type { Connection } from '../client/connection.ts';
-import type { Gate } from '../client/directory.ts';
+import type { Gate } from '../client/gate.ts';
 import { Conflict } from '../context/jobs/conflict.ts';
 import type { Clock } from '../core/clock.ts';
 import type { TribError } from '../core/errors.ts';

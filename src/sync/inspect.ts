@@ -56,7 +56,7 @@ export async function inspect(inspection: Inspection, context: Context): Promise
   const isContinued =
     hasOnlyCopies && admission.saved !== undefined && witnesses.every(({ run }) => run.kind === 'own');
   const hasLedger = keys.unknown === 0 && witnesses.some(({ ledger }) => !ledger.isEmpty);
-  const objection = context.allowDataLoss ? undefined : objectionTo(keys, isContinued, checkpoint);
+  const objection = context.options.allowDataLoss ? undefined : objectionTo(keys, isContinued, checkpoint);
   // The feeds of a sync that continues look for these themselves.
   const ofSource = isContinued ? [] : await sourceLosses(witnesses, losses, inspection, context);
   const lost = ofSource.map(({ losses: its, cause }) => its.refusal(cause, '').text);
@@ -78,7 +78,7 @@ export async function inspect(inspection: Inspection, context: Context): Promise
       ),
       { unchanged: true },
     );
-  if (lost.length > 0 && !request.replaceTarget && !context.allowDataLoss)
+  if (lost.length > 0 && !request.replaceTarget && !context.options.allowDataLoss)
     throw new TribError('unsafe', joinText(lost), {
       reason: 'data-at-risk',
       unchanged: true,

@@ -69,9 +69,9 @@ export class Sync {
   async run(): Promise<'done'> {
     const { clock, emit } = this.#context;
     const syncer = this.#syncer;
-    const { directory } = this.#context.pool;
+    const { gateway } = this.#context.pool;
     const fence = new Fence(this.#inspection.checkpoint, clock);
-    directory.gate = fence;
+    gateway.use(fence);
     const reporting = clock.every(reportEveryMs, () => this.#report());
     try {
       const writes = this.#step.readsStream ? undefined : await countWrites(syncer.ends.source);
@@ -102,7 +102,7 @@ export class Sync {
       syncer.close();
       if (syncer.usage !== undefined) emit({ type: 'usage-seen', ...syncer.usage.report });
       const saving = syncer.saveEnd().finally(() => {
-        directory.gate = undefined;
+        gateway.use(undefined);
         this.#handOver?.close();
       });
       await Promise.all([saving, this.#reportEnd()]);
@@ -146,7 +146,8 @@ export class Sync {
     // Success must not be reported over the writes of others.
     await syncer.checkTarget();
     if (writes === undefined) return;
-    const { emit, failOnDoubt = true } = this.#context;
+    const { emit } = this.#context;
+    const { failOnDoubt = true } = this.#context.options;
     if (writes.length < source.shards.length)
       emit(
         note(

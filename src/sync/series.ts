@@ -34,7 +34,7 @@ export class Series {
   readonly #destinations = new Map<string, KeyName>();
   readonly #copied = new Map<string, KeyName>();
 
-  constructor(ends: Ends, { allowDataLoss }: StepContext) {
+  constructor(ends: Ends, { options: { allowDataLoss } }: StepContext) {
     this.#ends = ends;
     this.#allowsLoss = allowDataLoss === true;
   }

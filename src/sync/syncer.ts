@@ -116,7 +116,7 @@ export class Syncer {
     const listener = {
       onWrite: recordWrite.bind(undefined, this.#recording),
       onGap: this.#onGap.bind(this),
-      onReplaced: context.allowDataLoss ? undefined : this.#onReplaced.bind(this),
+      onReplaced: context.options.allowDataLoss ? undefined : this.#onReplaced.bind(this),
     };
     const running = (state: FeedState) => bridge?.continue(state, listener);
     if (step.readsStream) this.#feeds = new Feeds(ends.source, saved?.feeds ?? [], listener, running);
@@ -388,7 +388,7 @@ export class Syncer {
   #save(writes?: readonly WriteCount[]): void {
     const slotsTo = (what: 'copy' | 'sweep') => this.#rescans.flatMap((rescan) => rescan[what].ranges());
     // After the fence has stopped this run, the files belong to another.
-    if (this.#copies === undefined || this.#context.pool.directory.gate?.expiry !== undefined) return;
+    if (this.#copies === undefined || this.#context.pool.gateway.gate?.expiry !== undefined) return;
     const { ledger, edited, lost } = this.#copies;
     const kept = this.#saved?.zeroMeans === 'all' ? 'all' : undefined;
     const { functions } = this.#step;

@@ -5,7 +5,7 @@ import type { NodeClient } from '../client/node-client.ts';
 import type { Peer } from '../client/peer.ts';
 import { ClientPool } from '../client/pool.ts';
 import { plainPortHint } from '../client/tls.ts';
-import type { StepContext } from '../context/context.ts';
+import type { OperationOptions } from '../context/options.ts';
 import { advice, type Hint, hintText, mapWords, orWithFlag, say, type Text } from '../core/advice.ts';
 import { TribError } from '../core/errors.ts';
 import type { Selection } from '../core/selection.ts';
@@ -19,7 +19,7 @@ import { findListedServer, surveySentinel } from '../survey/sentinels.ts';
 /** Opens connections with the source's own credentials and proxy. The caller closes the pool. */
 export function poolOfSource(
   { options, clock, directory }: ClientPool,
-  { sourceCredentials, sourceTls = options.tls }: Pick<StepContext, 'sourceCredentials' | 'sourceTls'>,
+  { sourceCredentials, sourceTls = options.tls }: Pick<OperationOptions, 'sourceCredentials' | 'sourceTls'>,
 ): ClientPool {
   const own = { credentials: sourceCredentials, tls: sourceTls || undefined, proxy: options.sourceProxy };
   return new ClientPool(

@@ -1,5 +1,7 @@
 /** The final look at the keys of a move, one of which is not on its target. */
+
 import { expect, it } from 'vitest';
+import { Learned } from '../../src/context/learned.ts';
 import { examineKeys } from '../../src/engine/account/observe.ts';
 import { Recount } from '../../src/engine/account/recount.ts';
 import type { Facts, Flow } from '../../src/preflight/facts.ts';
@@ -28,7 +30,7 @@ it('A key that a client may have deleted on the successor of a target is not los
     const flows = [{ step: { kind: 'move-slots' }, target } as Flow];
     const counts = { sent: 81, found: 80, shortfall: 1, leftOnSource: 0 };
     const ended = { flows, counts, guards: [guard], staying: new Map(), tookMs: 100 };
-    return (await examineKeys(ended, new Recount({ topology } as Facts, pool))).verdict.is;
+    return (await examineKeys(ended, new Recount({ topology } as Facts, pool, new Learned()))).verdict.is;
   };
   expect(await verdictWithTarget(holder)).toBe('lost');
   expect(await verdictWithTarget(former)).toBe('complete');

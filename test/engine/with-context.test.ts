@@ -51,7 +51,7 @@ it('passes on every member of a class, with the instance as `this`', async () =>
   const seen: string[] = [];
   await eventsOf(
     withContext(new Options(), async function* (context) {
-      seen.push(context.name, context.describe());
+      seen.push(context.options.name, context.options.describe());
       yield* [];
     }),
   );

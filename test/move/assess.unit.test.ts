@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { ClientPool } from '../../src/client/pool.ts';
+import { Learned } from '../../src/context/learned.ts';
 import { Journal } from '../../src/move/journal/journal.ts';
 import type { HandOver, MasterInventory, MoveAttempt } from '../../src/move/journal/records.ts';
 import { assess } from '../../src/move/verdict/assess.ts';
@@ -69,7 +70,7 @@ describe('After a failover of the source, an import of Redis', () => {
     ];
     const client = { pipeline: async () => replies, callAllOrFail: async () => ['run_id:other'] };
     const pool = { at: () => client, directory: { replaced: new Set([source.id]) } } as unknown as ClientPool;
-    expect(rulingOn(await observeMigration(handOver, false, pool))).toBe(ruling);
+    expect(rulingOn(await observeMigration(handOver, false, { pool, learned: new Learned() }))).toBe(ruling);
   });
 });
 

@@ -68,7 +68,7 @@ async function objections(
     options: defaultMoveOptions,
     steps: [step],
   } as Plan;
-  const dataFiles = await askDataFiles(plan, topology, { pool: testPool(), ...options });
+  const dataFiles = await askDataFiles(plan, topology, { pool: testPool(), options });
   const facts: Partial<Facts> = { plan, topology, options, dataFiles };
   return (dataFilesRule.judge(facts as Facts) ?? []).map(shownResult);
 }
@@ -139,7 +139,11 @@ describe.each<[string, 'separate' | 'unknown' | 'shared', SetUp, OperationOption
     const { separateVolumes } = options;
     await emptyFiles(
       spare,
-      stepContext(testPool(), { separateVolumes, restarts, emit: (event) => events.push(event) }),
+      stepContext(testPool(), {
+        options: { separateVolumes },
+        restarts,
+        emit: (event) => events.push(event),
+      }),
     );
     const left = { message: expect.stringMatching(/was not emptied.*--separate-volumes would empty/) };
     // Nodes with separate append only files can still share their RDB file.

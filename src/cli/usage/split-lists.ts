@@ -31,10 +31,12 @@ export async function refuseSplitList(
   if (addresses.length === 0 || dialect !== undefined || named.includes('all')) return;
   await withPool(connection, async (pool) => {
     const topology = await survey(pool, cluster.seeds);
-    const found = await Promise.all(named.flatMap((word) => (word ? nodesNamed(pool, topology, word) : [])));
+    const found = await Promise.all(
+      named.flatMap((word) => (word ? nodesNamed({ pool }, topology, word) : [])),
+    );
     const ids = found.flat().map(({ id }) => id);
     for (const address of addresses) {
-      const nodes = await nodesNamed(pool, topology, formatAddress(address));
+      const nodes = await nodesNamed({ pool }, topology, formatAddress(address));
       if (nodes.some(({ id, role, slotCount }) => role === 'master' && slotCount > 0 && !ids.includes(id)))
         throw strayNodeError(listFlag, address);
     }
@@ -96,7 +98,8 @@ async function withoutMembers<Word extends Pick<Follower, 'address'>>(
       words,
       async ({ address }) =>
         address !== undefined &&
-        (topology === undefined || (await nodesNamed(pool, topology, formatAddress(address))).length === 0),
+        (topology === undefined ||
+          (await nodesNamed({ pool }, topology, formatAddress(address))).length === 0),
     );
   });
 }

@@ -5,7 +5,7 @@
 
 import { type Commands, GaveUp, ifFailed, type Reply } from '../../client/command.ts';
 import type { Connection } from '../../client/connection.ts';
-import type { Gate } from '../../client/directory.ts';
+import type { Gate } from '../../client/gate.ts';
 import type { Peer } from '../../client/peer.ts';
 import type { ClientPool } from '../../client/pool.ts';
 import type { Timer } from '../../core/clock.ts';
@@ -47,7 +47,7 @@ export class Lease implements Gate {
     this.#witnesses = witnesses.slice(0, mostWitnesses);
     this.#renewed = this.#now();
     this.#timer = pool.clock.every(everyMs, () => this.#look());
-    pool.directory.gate = this;
+    pool.gateway.use(this);
   }
 
   /** Is aborted at the expiry. */

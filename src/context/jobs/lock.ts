@@ -165,7 +165,7 @@ export class Lock {
       const { family, operation, jobId, isLate, hasExpired } = lockOf(client) ?? {};
       if (family !== familyOf(this.#plan) || hasExpired) return [];
       if (jobId === this.#context.jobId) this.#isListed = true;
-      if (jobId === undefined || jobId === this.#context.jobId || jobId === this.#context.predecessor)
+      if (jobId === undefined || jobId === this.#context.jobId || jobId === this.#context.learned.predecessor)
         return [];
       return [{ jobId, refusal: lockHeld(node, operation, address), isSilent: true, isLate }];
     });

@@ -36,7 +36,7 @@ export async function* inTurn<Result>(
   context: Context,
   attempt: () => AsyncGenerator<TribEvent, Result>,
 ): AsyncGenerator<TribEvent, Result> {
-  if (context.dryRun === true) return yield* attempt();
+  if (context.options.dryRun === true) return yield* attempt();
   const witnesses = nodes
     .filter(({ view }) => view !== undefined)
     .sort((a, b) => compareTexts(a.id, b.id))

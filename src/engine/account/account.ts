@@ -3,7 +3,7 @@
  * anything else have cost. What cannot be decided is a doubt, not a success.
  */
 
-import type { ClientPool } from '../../client/pool.ts';
+import type { Context } from '../../context/context.ts';
 import type { TribEvent } from '../../context/events.ts';
 import { warning } from '../../context/events.ts';
 import { adviceKey, distinctAdvice, joinText, orWithFlag, say } from '../../core/advice.ts';
@@ -24,6 +24,7 @@ import { byCounts, findLosses, type Losses, lossesIn, type Records, reportOf } f
 import {
   doubtsAboutUnsaved,
   findUnchecked,
+  forgetTargets,
   rememberTargets,
   warnOfRestartedSources,
 } from './late-restarts.ts';
@@ -36,11 +37,11 @@ import type { Harm } from './with-losses.ts';
 export async function* accountForKeys(
   facts: Facts,
   records: Records,
-  pool: ClientPool,
+  { pool, learned }: Pick<Context, 'pool' | 'learned'>,
 ): AsyncGenerator<TribEvent, Harm> {
   const { tally, journal } = records;
   const { reported } = journal;
-  pool.directory.countedTargets.clear();
+  forgetTargets(learned);
   for (const message of distinctAdvice(reported.map((one) => one.message)))
     yield warning(say`An earlier run has reported this, and this one has not checked it again: ${message}`);
   const earlier = reported.length > 0 && {
@@ -57,7 +58,7 @@ export async function* accountForKeys(
     return { errors: losses, reason: reasonOf(losses, found.failures) };
   }
   const take = (): Promise<Taken> => {
-    const recount = new Recount(facts, pool.withoutRetries());
+    const recount = new Recount(facts, pool.withoutRetries(), learned);
     return takeAccount(facts, flows, records, recount).finally(() => recount.pool.close());
   };
   const first = await take();

@@ -4,6 +4,7 @@ import { ifFailed } from '../../client/command.ts';
 import type { ClientPool } from '../../client/pool.ts';
 import { nodeById, type Topology } from '../../cluster/model/topology.ts';
 import { doubtWarning, restartNote, type TribEvent, warning } from '../../context/events.ts';
+import type { Learned } from '../../context/learned.ts';
 import { advice, say } from '../../core/advice.ts';
 import { filterAsync, sumOf } from '../../core/collections.ts';
 import { counted } from '../../core/counted.ts';
@@ -119,9 +120,14 @@ export async function findUnchecked(
   return [...names];
 }
 
+/** Forgets the targets of an earlier plan of this run, whose keys may have moved on. */
+export function forgetTargets({ countedTargets }: Learned): void {
+  countedTargets.clear();
+}
+
 /** Records the targets as they were counted, for `refuseEmptiedTargets`. */
 export async function rememberTargets(flows: readonly Flow[], recount: Recount): Promise<void> {
-  const { countedTargets } = recount.pool.directory;
+  const { countedTargets } = recount.learned;
   const remembering = flows.map(async ({ target }) => {
     const info = await recount.infoAt(target);
     if (info !== undefined)
@@ -131,11 +137,8 @@ export async function rememberTargets(flows: readonly Flow[], recount: Recount):
 }
 
 /** Throws a TribError if a survey after the account shows that a target has restarted, and has fewer keys. */
-export function* refuseEmptiedTargets(
-  after: Topology,
-  { directory }: ClientPool,
-): Generator<TribEvent, void> {
-  for (const [id, before] of directory.countedTargets) {
+export function* refuseEmptiedTargets(after: Topology, learned: Learned): Generator<TribEvent, void> {
+  for (const [id, before] of learned.countedTargets) {
     const node = nodeById(after, id);
     if (node?.role !== 'master' || node.view === undefined) continue;
     if (!hasRestarted(before, node.view) || node.view.keyCount >= before.keys) continue;

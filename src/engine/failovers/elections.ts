@@ -48,7 +48,7 @@ export async function surveyAfterElections(
     const candidates = (master.suspectedBy.length > 0 ? replicasOf(topology, master.id) : []).filter(
       (replica) => !isOfOtherShard(replica, master.id, plan) && held.delete(replica.id),
     );
-    if (context.dryRun !== true) await setBack(candidates, noFailover, 'no', context);
+    if (context.options.dryRun !== true) await setBack(candidates, noFailover, 'no', context);
     const example = `${nameOfNode(master)} does not answer, and no replica has been promoted yet`;
     context.emit({
       type: 'waiting',

@@ -12,6 +12,7 @@ import { hasDeposed } from '../../cluster/outages/broken-moves.ts';
 import { AddedSteps } from '../../context/added-steps.ts';
 import type { Failovers, StepContext } from '../../context/context.ts';
 import { type TribEvent, warning } from '../../context/events.ts';
+import type { Learned } from '../../context/learned.ts';
 import type { Observer, Watch } from '../../context/observer.ts';
 import { advice, say } from '../../core/advice.ts';
 import { within } from '../../core/clock.ts';
@@ -61,6 +62,7 @@ export class MasterTracker implements Failovers {
   readonly #seen: SeenFailovers;
   readonly #promotions: Promotions;
   readonly #observer: Observer;
+  readonly #learned: Learned;
   readonly #barWatches: readonly Watch[];
   /** An election can have come and gone between two looks. */
   #hasSeenFailure = false;
@@ -71,10 +73,11 @@ export class MasterTracker implements Failovers {
     this.#seen = seen;
     this.#plan = plan;
     this.#observer = context.observer;
+    this.#learned = context.learned;
     this.#pool = context.observer.pool;
     this.addedSteps = new AddedSteps(context);
     this.#promotions = new Promotions({ ...context, pool: this.#pool }, this.addedSteps);
-    for (const { id } of nonTargetsOf(plan)) this.#pool.directory.nonTargets.add(id);
+    for (const { id } of nonTargetsOf(plan)) this.#learned.nonTargets.add(id);
     // A source that is cut off from the cluster may answer every request.
     const isDue = (): boolean => this.#pool.directory.hasOverdueRequest || this.#hasBars;
     this.#barWatches = watchBarredReplicas(() => this.#plan, isDue, context);
@@ -165,7 +168,7 @@ export class MasterTracker implements Failovers {
     const [former, master] = [succession.former, succession.master].map(({ id }) => nodeById(topology, id));
     const stream = former?.view?.replication.id;
     if (stream !== undefined && former && master && hasDeposed(master, former))
-      this.#pool.directory.cutOff.add(stream);
+      this.#learned.cutOff.add(stream);
   }
 
   async followFailure<S extends Step>(step: S, context: StepContext): Promise<S | undefined> {
@@ -278,7 +281,7 @@ export class MasterTracker implements Failovers {
     if (this.#reported.has(key)) return;
     this.#reported.set(key, former);
     this.#seen.add({ former, master }, topology);
-    this.#pool.directory.replaced.add(former.id);
+    this.#learned.replaced.add(former.id);
     emit(successionNote({ former, master }));
   }
 }

@@ -33,7 +33,7 @@ const answering = { timeoutMs: 1000 };
 /** `run` calls its argument right before the promotion: an earlier restart of the new node costs nothing. Throws a TribError. */
 export async function handingOver<Result>(
   { node, master, refusedSyncs = 0 }: StepOf<'take-over'>,
-  { journal, pool, allowDataLoss }: MoveContext,
+  { journal, pool, options: { allowDataLoss } }: MoveContext,
   run: (beforePromotion: () => Promise<void>) => Promise<Result>,
 ): Promise<Result> {
   const inventoryById = (id: string) => journal.inventories.find((inventory) => inventory.id === id);

@@ -36,7 +36,7 @@ export interface Confirming
  */
 export async function* confirmRequest(
   run: Confirming,
-  { pool, clock }: Context,
+  { pool, clock, learned }: Context,
 ): AsyncGenerator<TribEvent, Topology | undefined> {
   const { plan, before, request, movedEarlier = new SlotSet() } = run;
   if (!isCompared(plan.operation)) return undefined;
@@ -45,7 +45,7 @@ export async function* confirmRequest(
     const views = after.nodes.flatMap(({ view }) => view ?? []);
     return unmetOf(request, { plan: withNewIds(plan, views), movedEarlier, before, after });
   };
-  if (run.after !== undefined) yield* refuseEmptiedTargets(run.after, pool);
+  if (run.after !== undefined) yield* refuseEmptiedTargets(run.after, learned);
   if (known !== undefined && unmetIn(known).length === 0) return known;
   const after = await poll(() => surveyMembers(membersAfter(run), pool).catch(ifFailed(known)), {
     clock,
@@ -61,7 +61,7 @@ export async function* confirmRequest(
         hint: say`When the nodes are back, run ${advice`trib check ${seedsOf(plan)}`}`,
       },
     );
-  if (after !== known) yield* refuseEmptiedTargets(after, pool);
+  if (after !== known) yield* refuseEmptiedTargets(after, learned);
   const unmet = unmetIn(after);
   if (unmet.length === 0) return after;
   const lines = ['The steps are done, but the request does not hold:', ...unmet.map(({ what }) => what)];

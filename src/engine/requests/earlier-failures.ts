@@ -8,7 +8,7 @@ import { nameOfNode, nodeById, type Topology } from '../../cluster/model/topolog
 import { hasDeposed } from '../../cluster/outages/broken-moves.ts';
 import { saveRemedy } from '../../cluster/remedies/for-findings.ts';
 import { seedsOf } from '../../cluster/remedies/remedy.ts';
-import type { Context } from '../../context/context.ts';
+import { type Context, withOptions } from '../../context/context.ts';
 import type { Finished, TribEvent } from '../../context/events.ts';
 import { note } from '../../context/events.ts';
 import { advice, describeRemedy, joinText, say } from '../../core/advice.ts';
@@ -44,7 +44,7 @@ export async function* mendShards(
   const mending = mendingSteps(given, found);
   if (mending.length === 0) return found;
   const repair = plainPlan('fix', found.seed, mending, { ...given.options, engine: 'migrate' });
-  const repaired = yield* runPlan(repair, found, { ...context, savePlan: undefined, left: [] });
+  const repaired = yield* runPlan(repair, found, withOptions(context, { savePlan: undefined }), { left: [] });
   if (repaired.outcome === 'planned') yield note(restComesLater);
   return repaired.outcome === 'done' ? resurvey() : repaired;
 }

@@ -11,7 +11,7 @@ import { TribError } from '../../core/errors.ts';
 import { followFailovers, withSuccessions } from '../../plan/follow-failovers.ts';
 import type { Plan } from '../../plan/plan.ts';
 import { countMovedSlots } from '../../plan/slots-of-plan.ts';
-import type { RunContext } from '../approved-run.ts';
+import type { Background, RunContext } from '../approved-run.ts';
 import type { SeenFailovers } from '../failovers/undone-failovers.ts';
 import { runPlan } from '../run-plan.ts';
 import {
@@ -65,18 +65,19 @@ export async function* followEarlier(
 }
 
 /**
- * Runs a plan after the steps that the journals in `context.left` call for, and has the targets of the
+ * Runs a plan after the steps that the journals in `background.left` call for, and has the targets of the
  * earlier run save their keys. Returns the last event.
  */
 export async function* runAfterEarlier(
   plan: Plan,
   { plan: earlierPlan, actual, seenFailovers }: Omit<FollowedRun, 'isMended'>,
   context: RunContext,
+  background: Background,
 ): AsyncGenerator<TribEvent, Finished> {
-  const { steps: recovery } = await recoveryOf(context.left ?? [], earlierPlan, actual, context);
-  const finished = yield* runPlan({ ...plan, steps: [...recovery, ...plan.steps] }, actual, {
-    ...context,
-    ...(seenFailovers && { seenFailovers }),
+  const { steps: recovery } = await recoveryOf(background.left ?? [], earlierPlan, actual, context);
+  const finished = yield* runPlan({ ...plan, steps: [...recovery, ...plan.steps] }, actual, context, {
+    ...background,
+    seenFailovers,
     earlierTargets: targetsWithSlots(earlierPlan, actual, plan),
   });
   if (finished.outcome === 'done') await refuseReopened(earlierPlan, actual, context);

@@ -6,8 +6,7 @@ import { mergeViews } from '../../cluster/model/merge.ts';
 import { mastersOf, nameOfNode, nodeById, type Topology, viewsOf } from '../../cluster/model/topology.ts';
 import { seedsOf } from '../../cluster/remedies/remedy.ts';
 import { openSlotsOf } from '../../cluster/slots/replica-slots.ts';
-import type { Context } from '../../context/context.ts';
-import { joinLimits, stillWaiting } from '../../context/context.ts';
+import { type Context, joinLimits, stillWaiting, withOptions } from '../../context/context.ts';
 import { type Finished, type TribEvent, warning } from '../../context/events.ts';
 import { advice, hintText, joinText, remediesOf, say } from '../../core/advice.ts';
 import { messageOf, TribError } from '../../core/errors.ts';
@@ -41,7 +40,7 @@ import { recoveryOf } from './earlier-failures.ts';
 import type { FollowedRun } from './earlier-run.ts';
 import { afterRepair, followEarlier, onlyRepaired, runAfterEarlier } from './earlier-run.ts';
 
-interface Resuming extends Context {
+interface Resuming {
   /** Further addresses of the nodes, if those in the plan no longer lead to them. */
   readonly seeds?: readonly Address[] | undefined;
   /** Also recover what the journal has of other moves in this cluster. */
@@ -51,23 +50,26 @@ interface Resuming extends Context {
 }
 
 /** Returns the last event. Throws a TribError ("unsafe") before any change if the plan is stale. */
-export async function* runSavedPlan(saved: Plan, context: Resuming): AsyncGenerator<TribEvent, Finished> {
-  const { seeds = [] } = context;
+export async function* runSavedPlan(
+  saved: Plan,
+  context: Context,
+  { seeds = [], recoversAll, isRepetition }: Resuming,
+): AsyncGenerator<TribEvent, Finished> {
   const located = await relocated(saved, seeds, context.pool);
-  const found = await surveyFor(located, context);
+  const found = await surveyFor(located, seeds, context);
   const given = withNewIds(seeds.length > 0 ? relocate(located, found) : located, viewsOf(found));
   yield { type: 'surveyed', topology: found };
-  const resurvey = () => surveyFor(given, context);
-  const following = { resurvey, plansAnew: false, acceptsMissingKeys: context.isRepetition !== true };
+  const resurvey = () => surveyFor(given, seeds, context);
+  const following = { resurvey, plansAnew: false, acceptsMissingKeys: isRepetition !== true };
   const earlier = yield* followEarlier(given, found, following, context);
   if ('type' in earlier) return earlier;
   const { plan, actual } = earlier;
   yield* describeDropped(given, plan, actual).map(warning);
   const left = leftJournals(plan, actual, context).filter(
-    (one) => context.recoversAll === true || isOfPlan(one, given),
+    (one) => recoversAll === true || isOfPlan(one, given),
   );
   try {
-    return yield* runRest(earlier, { ...withWholeSaved(given, context), left });
+    return yield* runRest(earlier, left, isRepetition ? withWholeSaved(given, context) : context);
   } catch (error) {
     throw earlier.isMended ? afterRepair(error) : error;
   }
@@ -77,21 +79,23 @@ export async function* runSavedPlan(saved: Plan, context: Resuming): AsyncGenera
  * Makes a repeated command save the whole plan, including the moves that are done, because the next
  * repetition counts all its slots.
  */
-function withWholeSaved(whole: Plan, context: Resuming): Resuming {
-  const { savePlan, isRepetition, dryRun } = context;
-  return savePlan && isRepetition && !dryRun ? { ...context, savePlan: () => savePlan(whole) } : context;
+function withWholeSaved(whole: Plan, context: Context): Context {
+  const { savePlan, dryRun } = context.options;
+  return savePlan && !dryRun ? withOptions(context, { savePlan: () => savePlan(whole) }) : context;
 }
 
-type WithJournals = Context & { readonly left: readonly LeftJournal[] };
-
 /** Runs the steps that are left, and compares the cluster with the whole plan. */
-async function* runRest(earlier: FollowedRun, context: WithJournals): AsyncGenerator<TribEvent, Finished> {
+async function* runRest(
+  earlier: FollowedRun,
+  left: readonly LeftJournal[],
+  context: Context,
+): AsyncGenerator<TribEvent, Finished> {
   const { plan, actual } = earlier;
-  if (whyStale(plan, actual).length > 0) return yield* repairBesideStale(earlier, context);
+  if (whyStale(plan, actual).length > 0) return yield* repairBesideStale(earlier, left, context);
   for (const gap of whatIsLeftOut(plan, actual))
     yield warning(`${gap} To complete the change afterwards, repeat the command that made the plan.`);
-  const finished = yield* runAfterEarlier(withoutDoneMoves(plan, actual), earlier, context);
-  return finished.outcome === 'done' ? yield* checkWhole(plan, finished, actual, context) : finished;
+  const finished = yield* runAfterEarlier(withoutDoneMoves(plan, actual), earlier, context, { left });
+  return finished.outcome === 'done' ? yield* checkWhole(plan, finished, actual, left, context) : finished;
 }
 
 /**
@@ -100,10 +104,11 @@ async function* runRest(earlier: FollowedRun, context: WithJournals): AsyncGener
  */
 async function* repairBesideStale(
   earlier: FollowedRun,
-  context: WithJournals,
+  left: readonly LeftJournal[],
+  context: Context,
 ): AsyncGenerator<TribEvent, Finished> {
   const { plan, actual: topology } = earlier;
-  const { steps: recovery, hasOldCopies } = await recoveryOf(context.left, plan, topology, context);
+  const { steps: recovery, hasOldCopies } = await recoveryOf(left, plan, topology, context);
   const reasons = whyStale(plan, topology);
   const stale = new TribError(
     'unsafe',
@@ -115,12 +120,12 @@ async function* repairBesideStale(
     },
   );
   // The keys of the journal do not depend on the rest of the plan.
-  if (context.left.length > 0) {
+  if (left.length > 0) {
     const repair = plainPlan('fix', topology.seed, recovery, plan.options);
     const { seenFailovers } = earlier;
-    const repairing = { ...context, ...(seenFailovers && { seenFailovers }), savePlan: undefined };
+    const repairing = withOptions(context, { savePlan: undefined });
     try {
-      const finished = yield* runPlan(repair, topology, repairing);
+      const finished = yield* runPlan(repair, topology, repairing, { left, seenFailovers });
       if (finished.outcome !== 'done') return finished;
     } catch (error) {
       yield warning(say`${stale.text}\n${hintText(remedyFor(plan, topology))}`);
@@ -129,10 +134,7 @@ async function* repairBesideStale(
     // Old copies open their slots, which may have been the only obstacle.
     const now = hasOldCopies ? await surveyNow(topology, context) : topology;
     if (whyStale(plan, now).length === 0)
-      return yield* runRest(
-        { ...earlier, actual: now },
-        { ...context, left: leftJournals(plan, now, context) },
-      );
+      return yield* runRest({ ...earlier, actual: now }, leftJournals(plan, now, context), context);
   }
   const barred = describeBarred(plan, topology);
   if (barred !== undefined) yield warning(barred);
@@ -147,10 +149,11 @@ async function* checkWhole(
   plan: Plan,
   finished: Finished,
   before: Topology,
-  context: WithJournals,
+  left: readonly LeftJournal[],
+  context: Context,
 ): AsyncGenerator<TribEvent, Finished> {
   if (plan.operation === 'create') return yield* checkCreated(plan, finished, context);
-  if (plan.steps.length === 0) await refuseLeftOpen(before, context);
+  if (plan.steps.length === 0) await refuseLeftOpen(before, left, context);
   const atSources = stepsOf(plan.steps, 'move-slots').flatMap(
     ({ source }) => nodeById(before, source.id)?.slots ?? [],
   );
@@ -172,8 +175,11 @@ function restOfReshard(plan: Plan): ResolvedRequest | undefined {
 }
 
 /** Throws a TribError if slots of a journal are still open, and its plan is not saved here, as after --plan FILE. */
-async function refuseLeftOpen(before: Topology, context: WithJournals): Promise<void> {
-  const { left } = context;
+async function refuseLeftOpen(
+  before: Topology,
+  left: readonly LeftJournal[],
+  context: Context,
+): Promise<void> {
   if (left.length === 0) return;
   const topology = await surveyNow(before, context);
   const all = new SlotSet(mastersOf(topology).flatMap(openSlotsOf));
@@ -199,12 +205,12 @@ async function relocated(plan: Plan, seeds: readonly Address[], pool: ClientPool
 }
 
 /** Surveys the cluster after its nodes agree and elections have ended. */
-async function surveyFor(plan: Plan, context: Resuming): Promise<Topology> {
+async function surveyFor(plan: Plan, given: readonly Address[], context: Context): Promise<Topology> {
   if (plan.operation === 'create') return surveyApart(plan, context);
   const { pool } = context;
   const seeds = [
     plan.seed,
-    ...(context.seeds ?? []),
+    ...given,
     ...(plan.listed ?? []),
     ...nodesInPlan(plan).map(({ address }) => address),
   ];

@@ -13,7 +13,7 @@ import { withZones } from '../../cluster/model/zones.ts';
 import { seedsOf } from '../../cluster/remedies/remedy.ts';
 import type { Context } from '../../context/context.ts';
 import type { Finished, TribEvent } from '../../context/events.ts';
-import type { ZonedOptions } from '../../context/options.ts';
+import type { OperationOptions, ZonedOptions } from '../../context/options.ts';
 import { advice, say } from '../../core/advice.ts';
 import { counted } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
@@ -40,7 +40,7 @@ import { followEarlier } from './earlier-run.ts';
 import { runSavedPlan } from './saved-plan.ts';
 
 /** What only the command line gives to an operation. */
-export interface Repeatable {
+export interface Repeatable extends OperationOptions {
   /**
    * Returns the plan that an earlier run of the same request has left. Throws the refusal of a repetition.
    */
@@ -66,14 +66,14 @@ export interface Start {
   readonly earlier?: Earlier | undefined;
 }
 
-type Repeating = Context & Repeatable & Partial<ZonedOptions>;
+type Repeating = Context<Repeatable & Pick<ZonedOptions, 'zones'>>;
 
 /** Returns the last event if nothing is left to plan, as after a plan that its repetition continues. */
 export async function* takeUpEarlier(
   found: Topology,
   context: Repeating,
 ): AsyncGenerator<TribEvent, Start | Finished> {
-  const given = await context.findEarlier?.(found, context);
+  const given = await context.options.findEarlier?.(found, context);
   if (given === undefined) return { projected: found, actual: found };
   const steps = given.steps.filter((step) => !isRecoveryStep(step));
   const saved = atPresentAddresses({ ...given, steps }, found, context);
@@ -93,9 +93,9 @@ export async function* takeUpEarlier(
 }
 
 /** Updates the addresses of restarted nodes. The repeated line may still name them by their former ones. */
-function atPresentAddresses(plan: Plan, found: Topology, { pool }: Context): Plan {
+function atPresentAddresses(plan: Plan, found: Topology, { learned }: Context): Plan {
   const holders = formerHoldersOf(plan, found);
-  for (const [address, id] of holders) pool.directory.formerHolders.set(address, id);
+  for (const [address, id] of holders) learned.formerHolders.set(address, id);
   return holders.size === 0 ? plan : relocate(plan, found);
 }
 
@@ -127,7 +127,7 @@ export function hasMovedPart({ earlier, projected }: Start): boolean {
 
 /** Runs the rest of the saved plan, for a request that cannot be planned anew. */
 export function continueEarlier(saved: Plan, context: Context): AsyncGenerator<TribEvent, Finished> {
-  return runSavedPlan(saved, { ...context, seeds: [], recoversAll: true, isRepetition: true });
+  return runSavedPlan(saved, context, { recoversAll: true, isRepetition: true });
 }
 
 /**
@@ -138,7 +138,7 @@ async function surveyAgainFor(saved: Plan, found: Topology, context: Repeating):
   const { seed, listed = [] } = found.nodes.length > 1 ? found : saved;
   const settings = viewsOf(found).some((view) => view.settings !== undefined);
   const topology = await surveySettled(context, [seed, ...listed], { parts: { settings, migrations: true } });
-  return withZones(topology, context.zones);
+  return withZones(topology, context.options.zones);
 }
 
 /**

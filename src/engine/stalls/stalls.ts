@@ -182,7 +182,7 @@ export class Stalls {
     const changes = this.#expectation.changesIn(now, {
       moved: tally.movedSlots,
       migrations: context.journal.handOvers,
-      replacedIds: context.pool.directory.replaced,
+      replacedIds: context.learned.replaced,
     });
     const reasons = changes.length > 0 ? changes : whyStale(followFailovers(rest, now), now);
     if (reasons.length > 0) throw new TribError('unsafe', joinText(reasons));

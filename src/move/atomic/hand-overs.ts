@@ -7,9 +7,9 @@ import type { MoveContext } from '../context.ts';
 import { describeUnseenEnd } from '../verdict/words.ts';
 
 /** For a run that stops. Leaves out targets that were replaced: the verdict on their keys covers them. */
-export function leaveHandOvers({ journal, pool, emit }: MoveContext): void {
+export function leaveHandOvers({ journal, learned, emit }: MoveContext): void {
   for (const handOver of journal.handOvers) {
-    if (pool.directory.replaced.has(handOver.target.id)) continue;
+    if (learned.replaced.has(handOver.target.id)) continue;
     journal.setHandOver({ ...handOver, isInDoubt: true });
     emit(doubtWarning('two-masters', describeUnseenEnd(handOver, journal.allAttempts.length > 0)));
   }

@@ -17,9 +17,14 @@ import { JournalFolder, type LeftJournal } from './folder.ts';
 import { Journal } from './journal.ts';
 import { isFinishedElsewhere } from './left.ts';
 
-export function folderOf({ options }: Plan, { journalDir, pool }: Context): JournalFolder | undefined {
-  const needsFolder = options.durable === true || pool.directory.hasRealServers;
-  const dir = journalDir ?? (needsFolder ? folderOfTrib('XDG_STATE_HOME') : undefined);
+/** Returns the folder for journals. The data of bundled nodes needs none, unless the move is durable. */
+export function journalDirOf({ options, pool }: Context, isDurable = false): string | undefined {
+  const needsFolder = isDurable || pool.directory.hasRealServers;
+  return options.journalDir ?? (needsFolder ? folderOfTrib('XDG_STATE_HOME') : undefined);
+}
+
+export function folderOf({ options }: Plan, context: Context): JournalFolder | undefined {
+  const dir = journalDirOf(context, options.durable);
   return dir === undefined ? undefined : new JournalFolder(dir);
 }
 

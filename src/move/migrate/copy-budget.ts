@@ -136,7 +136,7 @@ export class CopyBudget {
     );
   }
 
-  #totalBytes(attempt: MoveAttempt, { journal, maxCopyBytes }: BudgetContext): number {
+  #totalBytes(attempt: MoveAttempt, { journal, options: { maxCopyBytes } }: BudgetContext): number {
     const onDisk = journal.isOnDisk(attempt) ? this.#copying.diskBytes : undefined;
     return maxCopyBytes ?? onDisk ?? memoryBudgetBytes;
   }

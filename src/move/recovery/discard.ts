@@ -30,7 +30,7 @@ export async function discardJournal(
   const journal = await readJournal(folder, [{ ...left, isFinishedElsewhere: true }]);
   const restorers: Restorer[] = [];
   const setAside = async (): Promise<boolean> => {
-    const failed = await failedAttempts(journal.copyingAttempts, { journal, pool: context.pool });
+    const failed = await failedAttempts(journal.copyingAttempts, { ...context, journal });
     for (const attempts of byShards(failed)) {
       const masters = mastersOf(attempts[0], topology, context.pool);
       if (masters === undefined) return false;
@@ -54,9 +54,9 @@ export async function setAsideUnseen(
   folder: JournalFolder,
   context: Context,
 ): Promise<void> {
-  const { pool, random, emit } = context;
+  const { random, emit } = context;
   const journal = await readJournal(folder, [left]);
-  for (const attempts of byShards(await failedAttempts(journal.copyingAttempts, { journal, pool }))) {
+  for (const attempts of byShards(await failedAttempts(journal.copyingAttempts, { ...context, journal }))) {
     const file = new SetAside(folder.pathOfSetAside(random.hex(8)));
     const write = async (): Promise<void> => {
       for (const attempt of attempts)

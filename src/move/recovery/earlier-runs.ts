@@ -63,14 +63,15 @@ export async function inheritJournal(
   journal: Journal,
   plan: Plan,
   topology: Topology,
-  context: Context & EarlierRuns,
+  context: Context,
+  earlier: EarlierRuns,
 ): Promise<Inherited> {
   // Read the journals again: another run may have used them while this one waited for its approval.
-  const found = context.left?.length === 0 ? [] : leftJournals(plan, topology, context);
-  const left = asPlanned(found, context.left ?? []);
+  const found = earlier.left?.length === 0 ? [] : leftJournals(plan, topology, context);
+  const left = asPlanned(found, earlier.left ?? []);
   const others = found.filter((one) => left.every(({ path }) => path !== one.path));
   const superseded = others.filter(
-    (one) => (!context.left || isChecked(one, context)) && isSuperseded(one, plan, topology, context),
+    (one) => (!earlier.left || isChecked(one, earlier)) && isSuperseded(one, plan, topology, earlier),
   );
   inheritLeftovers(found, plan, journal);
   for (const handOver of superseded.flatMap(({ records }) => handOversIn(records)))
@@ -82,7 +83,7 @@ export async function inheritJournal(
   const needsSave = (one: LeftJournal): boolean =>
     superseded.includes(one) || finished.includes(one) || emptiesSource(plan, one, topology);
   journal.addEarlierTargets(
-    ...(context.earlierTargets ?? []),
+    ...(earlier.earlierTargets ?? []),
     ...others
       .filter(needsSave)
       .flatMap(({ records }) => attemptsIn(records).map(({ target }) => target))
@@ -155,13 +156,14 @@ function isChecked({ path }: LeftJournal, { checked = [] }: EarlierRuns): boolea
 export async function* refuseBesideUnfinished(
   plan: Plan,
   topology: Topology,
-  context: Context & EarlierRuns,
+  context: Context,
+  earlier: EarlierRuns = {},
 ): AsyncGenerator<TribEvent, void> {
-  await refuseBesideUnsaved(plan, topology, context);
+  await refuseBesideUnsaved(plan, topology, context, earlier);
   if (operationTraits[plan.operation].followsLosses) return;
   const left = leftJournals(plan, topology, context).filter(
     (one) =>
-      !context.left?.some(({ path }) => path === one.path) && !isSuperseded(one, plan, topology, context),
+      !earlier.left?.some(({ path }) => path === one.path) && !isSuperseded(one, plan, topology, earlier),
   );
   const unfinished = await stillUnfinished(left, plan, topology, context);
   if (unfinished.length > 0) yield unfinishedMove(topology);
@@ -216,7 +218,7 @@ export async function refuseRollBackBeforePutBack(
   topology: Topology,
   context: Context,
 ): Promise<void> {
-  if (stepsOf(plan.steps, 'roll-back').length === 0 || context.allowDataLoss === true) return;
+  if (stepsOf(plan.steps, 'roll-back').length === 0 || context.options.allowDataLoss === true) return;
   const { putBacks } = await recoverySteps(left, plan, topology, context);
   if (putBacks.length === 0) return;
   const keys = sumOf(putBacks, (step) => step.keys);
@@ -255,11 +257,11 @@ export async function recoverySteps(
   const keys = { lostKeys: 0, missingKeys: 0, copiedKeys: 0 };
   if (left.length === 0 || folder === undefined) return { putBacks: [], deletions: [], ...keys };
   const journal = await readJournal(folder, left);
-  const { pool, clock } = context;
+  const { pool, clock, learned } = context;
   const [putBacks, doubtful]: [PutBack[], SlotRange[]] = [[], [...spared]];
   const slotsIn = (attempts: readonly MoveAttempt[]) =>
     attempts.flatMap((attempt) => journal.stateOf(attempt).slots.ranges());
-  for (const attempts of byShards(await failedAttempts(journal.attempts, { journal, pool }))) {
+  for (const attempts of byShards(await failedAttempts(journal.attempts, { journal, pool, learned }))) {
     const masters = mastersOf(attempts[0], topology, pool);
     if (masters === undefined) {
       doubtful.push(...slotsIn(attempts));

@@ -271,7 +271,7 @@ export async function reviewMigrations(
       verdicts,
       next,
       unclaimed = [],
-    } = assess(journal, await observeMigration(handOver, isLast, pool));
+    } = assess(journal, await observeMigration(handOver, isLast, { ...context, pool }));
     const unjudged = journal.markSent(unclaimed);
     if (unjudged.length > 0) journal.recordUnclaimed(new SlotSet(unjudged).ranges());
     // Another step may have judged it meanwhile.

@@ -91,10 +91,10 @@ export async function secureMoves(context: MoveContext, erasesFiles: boolean): P
  * them. `hasFailure`: a target has not answered, so all are checked.
  */
 async function followEarlierTargets(context: MoveContext, hasFailure: boolean): Promise<void> {
-  const { journal, failovers, plan, pool } = context;
+  const { journal, failovers, plan, learned } = context;
   if (stepsOf(plan.steps, 'take-over').length > 0) return;
   for (const [at, target] of journal.earlierTargets.entries()) {
-    if (!hasFailure && !pool.directory.replaced.has(target.id)) continue;
+    if (!hasFailure && !learned.replaced.has(target.id)) continue;
     const topology = await failovers.surveyFor(
       { kind: 'move-slots', source: target, target, slots: [] },
       context,

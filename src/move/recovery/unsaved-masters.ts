@@ -20,7 +20,7 @@ import { isSameRun } from '../../protocol/text/history.ts';
 import { countKeys } from '../../survey/slot-keys.ts';
 import type { LeftJournal } from '../journal/folder.ts';
 import type { Journal } from '../journal/journal.ts';
-import { blockedByUnfinished } from '../journal/open.ts';
+import { blockedByUnfinished, journalDirOf } from '../journal/open.ts';
 import type { MasterInventory } from '../journal/records.ts';
 import { type Unsaved, UnsavedFolder } from '../journal/unsaved.ts';
 import { copyFilesOfSources } from '../verdict/words.ts';
@@ -33,7 +33,7 @@ import { recordVerdicts } from './review.ts';
 const latestKeys = 100;
 
 /** `left` is set if the plan is from a file, and `earlierPlan` if a repeated request has planned anew. */
-type Resuming = Context & { readonly left?: readonly LeftJournal[]; readonly earlierPlan?: Plan };
+type Resumed = { readonly left?: readonly LeftJournal[]; readonly earlierPlan?: Plan };
 
 /** Announces a BGSAVE on the targets of earlier moves. The preflight names only those of this plan. */
 export function earlierSaves(plan: Plan, topology: Topology, context: Context): TribEvent[] {
@@ -53,12 +53,14 @@ export class UnsavedMasters {
   hasEarlier = false;
   readonly #plan: Plan;
   readonly #journal: Journal;
-  readonly #context: Resuming;
+  readonly #context: Context;
+  readonly #resumed: Resumed;
   readonly #folder: UnsavedFolder | undefined;
   /** The records by master ID: those of earlier runs, and those that this run has written. */
   readonly #known = new Map<string, Unsaved>();
 
-  constructor(plan: Plan, journal: Journal, context: Resuming) {
+  constructor(plan: Plan, journal: Journal, context: Context, resumed: Resumed) {
+    this.#resumed = resumed;
     this.#plan = plan;
     this.#journal = journal;
     this.#context = context;
@@ -74,7 +76,7 @@ export class UnsavedMasters {
   async *inherit(topology: Topology): AsyncGenerator<TribEvent, void> {
     const journal = this.#journal;
     const all = relocateRecords(unsavedFor(this.#plan, this.#context), topology);
-    const own = all.filter((one) => isResumed(one, this.#plan, this.#context));
+    const own = all.filter((one) => isResumed(one, this.#plan, this.#resumed));
     this.hasEarlier = all.length > 0;
     const reported = own.flatMap((one) => one.reported);
     for (const damage of reported) journal.recordDamage(damage);
@@ -165,7 +167,7 @@ export class UnsavedMasters {
 }
 
 /** True if the run continues the plan that has left the record. Such a plan no longer has the moves that are done. */
-function isResumed({ planned }: Unsaved, plan: Plan, { left, earlierPlan }: Resuming): boolean {
+function isResumed({ planned }: Unsaved, plan: Plan, { left, earlierPlan }: Resumed): boolean {
   // A repeated request always counts, although its new plan may move entirely different slots.
   if (earlierPlan !== undefined) return true;
   const slots = slotsOfPlan(plan);
@@ -174,13 +176,18 @@ function isResumed({ planned }: Unsaved, plan: Plan, { left, earlierPlan }: Resu
 }
 
 /** Throws a TribError ("unsafe") if another plan would move the slots of a stopped one whose keys are gone, or erase the files of its source. */
-export async function refuseBesideUnsaved(plan: Plan, topology: Topology, context: Resuming): Promise<void> {
+export async function refuseBesideUnsaved(
+  plan: Plan,
+  topology: Topology,
+  context: Context,
+  resumed: Resumed,
+): Promise<void> {
   const erasedIds = erasedBy(plan, topology);
   for (const one of operationTraits[plan.operation].followsLosses ? [] : unsavedFor(plan, context)) {
     const isAtStake =
       one.giverIds.some((id) => erasedIds.includes(id)) ||
       slotsOfPlan(plan).within(one.planned ?? one.latest?.slots ?? []).size > 0;
-    if (!isAtStake || isResumed(one, plan, context)) continue;
+    if (!isAtStake || isResumed(one, plan, resumed)) continue;
     const judged = sumOf(one.reported, ({ keys }) => keys);
     if (judged > 0) throw blockedByUnfinished(judged, topology);
     const lack = await askLack(one, topology, context.pool);
@@ -222,8 +229,9 @@ async function askLack(
   };
 }
 
-function folderOf({ journalDir }: Context): UnsavedFolder | undefined {
-  return journalDir === undefined ? undefined : new UnsavedFolder(journalDir);
+function folderOf(context: Context): UnsavedFolder | undefined {
+  const dir = journalDirOf(context);
+  return dir === undefined ? undefined : new UnsavedFolder(dir);
 }
 
 /**

@@ -3,6 +3,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { ifFailed } from '../../client/command.ts';
 import type { ClientPool } from '../../client/pool.ts';
+import type { Context } from '../../context/context.ts';
 import { filterAsync } from '../../core/collections.ts';
 import type { NodeRef } from '../../plan/plan.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
@@ -23,7 +24,7 @@ const answering = { timeoutMs: 1000, waitMs: 0, repeatable: true };
 export async function observeMigration(
   given: HandOver,
   isLast: boolean,
-  pool: ClientPool,
+  { pool, learned }: Pick<Context, 'pool' | 'learned'>,
 ): Promise<OfMigration> {
   const target = await askEnd(given.target, given, pool);
   const handOver = await withPresentSource(given, target, pool);
@@ -36,7 +37,7 @@ export async function observeMigration(
   const mayBeLate = target !== undefined && source !== undefined && source.task?.progress !== 'done';
   return {
     ...{ of: 'migration', handOver, target, source, isLast },
-    isSourceReplaced: pool.directory.replaced.has(handOver.source.id),
+    isSourceReplaced: learned.replaced.has(handOver.source.id),
     hasSourceWritten: mayBeLate ? await hasWritten(handOver.source, pool) : undefined,
   };
 }

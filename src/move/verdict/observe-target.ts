@@ -99,7 +99,7 @@ export function mastersOf(attempt: MoveAttempt, topology: Topology, pool: Client
  */
 export async function failedAttempts(
   attempts: readonly MoveAttempt[],
-  { journal, pool }: Pick<MoveContext, 'journal' | 'pool'>,
+  { journal, pool, learned }: Pick<MoveContext, 'journal' | 'pool' | 'learned'>,
 ): Promise<MoveAttempt[]> {
   const targets = new Map(attempts.map(({ target }) => [target.id, pool.at(target)]));
   const infos = new Map(
@@ -112,7 +112,7 @@ export async function failedAttempts(
     ),
   );
   return attempts.filter((attempt) =>
-    needsVerdict(attempt, pool.directory.unlessCutOff(infos.get(attempt.target.id)), journal),
+    needsVerdict(attempt, learned.unlessCutOff(infos.get(attempt.target.id)), journal),
   );
 }
 
@@ -141,8 +141,8 @@ export function lacksCopies({ fates }: TargetFailure): boolean {
   return fates.missing > fates.setAside && fates.copies.keys === 0;
 }
 
-export function isCutOff({ target }: MoveAttempt, { pool }: MoveContext): boolean {
-  return pool.directory.cutOff.has(target.replicationId);
+export function isCutOff({ target }: MoveAttempt, { learned }: MoveContext): boolean {
+  return learned.cutOff.has(target.replicationId);
 }
 
 async function mayReturnWithKeys({ attempt, shown }: Scene, context: MoveContext): Promise<boolean> {

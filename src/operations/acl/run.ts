@@ -48,7 +48,7 @@ export function aclSync(options: AclSyncOptions): AsyncGenerator<TribEvent, void
   return withContext({ ...membersOf(options), client }, async function* (context) {
     const topology = await survey(context.pool, options.seeds, { reportDenied: true });
     yield { type: 'surveyed', topology };
-    const from = await nodeNamed(context.pool, topology, options.from);
+    const from = await nodeNamed(context, topology, options.from);
     const reached = topology.nodes.filter(
       ({ id, view }) => view !== undefined || id === from.id || !options.skipUnreachable,
     );

@@ -13,7 +13,7 @@ import { idsOf } from '../../plan/steps/step-kind.ts';
 import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
 import { findNodeAt } from '../../survey/ask-node.ts';
 import { librariesOf, visibleLibrariesOf } from '../../survey/libraries.ts';
-import { addressTaken, formerHolder } from '../../survey/named-node.ts';
+import { addressTaken, formerHolder, type Naming } from '../../survey/named-node.ts';
 import type { Newcomer } from './plan.ts';
 
 /**
@@ -21,12 +21,13 @@ import type { Newcomer } from './plan.ts';
  * if the node does not answer or is not a cluster node.
  */
 export async function surveyNewcomer(
-  pool: ClientPool,
+  naming: Naming,
   topology: Topology,
   address: Address,
 ): Promise<Newcomer> {
+  const { pool } = naming;
   const word = formatAddress(address);
-  const former = await formerHolder(pool, topology, word);
+  const former = await formerHolder(naming, topology, word);
   if (former?.view === undefined) return newcomerOf(pool, await findNodeAt(pool, address));
   const other = await findNodeAt(pool, address).catch(ifFailed(undefined));
   if (other !== undefined && other.id !== former.id) throw addressTaken(word, former, topology);

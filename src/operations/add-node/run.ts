@@ -65,22 +65,22 @@ async function whyUnavailable(pool: ClientPool, { seeds }: AddNodeOptions): Prom
 async function* add(
   found: Topology,
   { as, masterId }: AddNodeRequest,
-  context: Context & AddNodeOptions,
+  context: Context<AddNodeOptions>,
 ): AsyncGenerator<TribEvent, void> {
   const { pool } = context;
   yield { type: 'checked', topology: found, findings: findProblems(found) };
   const start = yield* takeUpEarlier(found, context);
   if ('type' in start) return void (yield start);
   const { projected: topology, earlier } = start;
-  const named = context.ifNotExists || earlier ? nodeNamed : masterNamed;
-  const master = masterId === undefined ? undefined : await named(pool, topology, masterId);
-  const newcomer = await surveyNewcomer(pool, topology, context.newNode);
+  const named = context.options.ifNotExists || earlier ? nodeNamed : masterNamed;
+  const master = masterId === undefined ? undefined : await named(context, topology, masterId);
+  const newcomer = await surveyNewcomer(context, topology, context.options.newNode);
   const { node } = newcomer;
   const asked = { as, masterId: master?.id };
   // A node that was added as a master and has become a replica is not half added, so it is refused as usual.
   const isHalfAdded = isJoinedBy(earlier?.saved, node) && (as === 'replica' || node.masterId === undefined);
   const rest =
-    context.ifNotExists || isHalfAdded
+    context.options.ifNotExists || isHalfAdded
       ? planRestOfAddNode(topology, await withoutTraces(pool, topology, newcomer), asked)
       : planAddNode(topology, newcomer, asked);
   const plan = rest ?? (earlier && nothingLeftOf(earlier));

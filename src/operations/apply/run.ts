@@ -36,6 +36,6 @@ export function apply(options: ApplyOptions): AsyncGenerator<TribEvent, void> {
     const { seeds = [] } = options;
     const saved = { ...options.plan, steps: options.plan.steps.filter((step) => !isRecoveryStep(step)) };
     await waitForNodes(seeds.length > 0 ? seeds : nodesInPlan(saved).map(({ address }) => address), context);
-    yield yield* runSavedPlan(saved, context);
+    yield yield* runSavedPlan(saved, context, { seeds, recoversAll: options.recoversAll });
   });
 }

@@ -23,7 +23,7 @@ const nodesAtOnce = 4;
 
 /** Yields "clients-listed", and ends with a "finished" event; `ok` if every node was read. Throws a TribError. */
 export function clients(options: SeededOptions): AsyncGenerator<TribEvent, void> {
-  return withContext(options, async function* ({ pool, seeds, elapsedMs }) {
+  return withContext(options, async function* ({ pool, elapsedMs, options: { seeds } }) {
     const topology = await surveyMembers(pool, seeds);
     const { answers, unavailable } = await askEachNode(
       pool,

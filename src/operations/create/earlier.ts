@@ -2,7 +2,7 @@
 
 import type { Topology } from '../../cluster/model/topology.ts';
 import { viewsOf } from '../../cluster/model/topology.ts';
-import type { Context } from '../../context/context.ts';
+import { type Context, withOptions } from '../../context/context.ts';
 import type { Finished, TribEvent } from '../../context/events.ts';
 import type { Repeatable, Start } from '../../engine/requests/take-up.ts';
 import { takeUpEarlier } from '../../engine/requests/take-up.ts';
@@ -33,14 +33,14 @@ export function continuesPlan(
 export function takeUpCreate(
   found: Topology,
   { waitServing }: CreateRequest,
-  context: Context & Repeatable,
+  context: Context<Repeatable>,
 ): AsyncGenerator<TribEvent, Start | Finished> {
   const findEarlier: Repeatable['findEarlier'] = async (...args) => {
-    const plan = await context.findEarlier?.(...args);
+    const plan = await context.options.findEarlier?.(...args);
     const [meet] = stepsOf(plan?.steps ?? [], 'meet');
     if (plan === undefined || meet === undefined || !waitServing) return plan;
     const steps = plan.steps.filter(({ kind }) => kind !== 'wait-serving');
     return { ...plan, steps: [...steps, { kind: 'wait-serving', nodes: meet.nodes }] };
   };
-  return takeUpEarlier(found, { ...context, findEarlier });
+  return takeUpEarlier(found, withOptions(context, { findEarlier }));
 }

@@ -18,7 +18,7 @@ import { formatAddress } from '../../protocol/text/addresses.ts';
 import { askReplicaQuota } from '../../survey/ask-settings.ts';
 
 /** The context of a creation also carries the zones of the topology file, if there is one. */
-export type CreateContext = Context & WaitForNodesOptions & Pick<ZonedOptions, 'zones'>;
+export type CreateContext = Context<WaitForNodesOptions & Pick<ZonedOptions, 'zones'>>;
 
 /** Ends with a "finished" event. */
 export async function* runCreatePlan(
@@ -27,13 +27,13 @@ export async function* runCreatePlan(
   context: CreateContext,
 ): AsyncGenerator<TribEvent, void> {
   await refuseOpenNodes(context.pool, topology);
-  yield* newClusterWarnings(topology.nodes, context.zones).map(warning);
+  yield* newClusterWarnings(topology.nodes, context.options.zones).map(warning);
   const unwritable = await tooFewReplicas(context.pool, plan);
   if (unwritable.length > 0)
     yield warning(
       `Masters with fewer replicas than min-replicas-to-write will refuse every write (NOREPLICAS): ${unwritable.join(', ')}. Add replicas with trib add-node --replica, or lower that setting.`,
     );
-  const finished = yield* runPlan(plan, withZones(topology, context.zones), context);
+  const finished = yield* runPlan(plan, withZones(topology, context.options.zones), context);
   yield finished.outcome === 'done' ? yield* checkCreated(plan, finished, context) : finished;
 }
 

@@ -152,7 +152,7 @@ async function* existing(
 ): AsyncGenerator<TribEvent, void> {
   yield { type: 'surveyed', topology: cluster };
   yield* remarksOn(cluster, request).map(warning);
-  if (request.waitServing && context.dryRun !== true) await untilListed(viewsOf(cluster), context);
+  if (request.waitServing && context.options.dryRun !== true) await untilListed(viewsOf(cluster), context);
   const elapsedMs = context.elapsedMs();
   const masters = mastersOf(cluster).length;
   const shape = `${counted(masters, 'master')} and ${counted(cluster.nodes.length - masters, 'replica')}`;

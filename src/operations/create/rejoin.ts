@@ -6,7 +6,7 @@ import { mergeViews } from '../../cluster/model/merge.ts';
 import { isAlone } from '../../cluster/model/node-state.ts';
 import { type ClusterNode, nameOfNode, type Topology } from '../../cluster/model/topology.ts';
 import { keysOf } from '../../cluster/outages/copies.ts';
-import type { Context } from '../../context/context.ts';
+import { type Context, withOptions } from '../../context/context.ts';
 import type { Finished, TribEvent } from '../../context/events.ts';
 import { advice, say } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
@@ -25,7 +25,7 @@ export async function* rejoinNext(
 ): AsyncGenerator<TribEvent, Finished | undefined> {
   const plan = planReconnect(cluster) ?? (await nextSuccession(cluster, context.pool));
   // The next run begins with what this one has left.
-  return plan && (yield* runPlan(plan, cluster, { ...context, savePlan: undefined }));
+  return plan && (yield* runPlan(plan, cluster, withOptions(context, { savePlan: undefined })));
 }
 
 async function nextSuccession(cluster: Topology, pool: ClientPool): Promise<Plan | undefined> {

@@ -12,11 +12,14 @@ import { surveyEach } from '../../survey/survey.ts';
 /** Calls `surveyEach`, and advises --wait-for-nodes if a node refuses the connection. */
 export function surveyGiven(
   addresses: readonly Address[],
-  context: Context & WaitForNodesOptions,
+  context: Context<WaitForNodesOptions>,
 ): Promise<Topology> {
   return surveyEach(context.pool, addresses).catch((error: unknown) => {
     if (!(error instanceof TribError && isRefused(error))) throw error;
-    throw new TribError(error.code, error.text, { ...error.asCause, hint: hintToWait(error, context) });
+    throw new TribError(error.code, error.text, {
+      ...error.asCause,
+      hint: hintToWait(error, context.options),
+    });
   });
 }
 

@@ -58,25 +58,22 @@ export function delNode(options: DelNodeOptions): AsyncGenerator<TribEvent, void
 
 async function* removeFrom(
   seeds: readonly Address[],
-  context: Context & DelNodeOptions,
+  context: Context<DelNodeOptions>,
 ): AsyncGenerator<TribEvent, void> {
   const found = await surveySettled(context, seeds);
   yield { type: 'surveyed', topology: found };
   const start = yield* takeUpEarlier(found, context);
   if ('type' in start) return void (yield start);
   const { projected: topology, earlier } = start;
-  const request = await context.request(topology);
-  if (
-    earlier !== undefined &&
-    (await nodesNamed(context.pool, topology, request.nodeId.trim())).length === 0
-  ) {
+  const request = await context.options.request(topology);
+  if (earlier !== undefined && (await nodesNamed(context, topology, request.nodeId.trim())).length === 0) {
     // The node may still be a member although the typed name no longer matches it. Its ID is in the first
     // forget step of the saved plan.
     const named = nodeById(topology, stepsOf(earlier.saved.steps, 'forget')[0]?.id ?? '');
     if (named !== undefined) return yield* remove(start, { ...request, nodeId: named.id }, context);
     return yield* runRequest({ ...start, plan: nothingLeftOf(earlier) }, context);
   }
-  if (context.ifExists !== true) return yield* remove(start, request, context);
+  if (context.options.ifExists !== true) return yield* remove(start, request, context);
   const state = yield* removeIfPresent(start, request, context);
   if (state !== undefined) yield* unchanged('del-node', state, context.elapsedMs());
 }
@@ -87,7 +84,7 @@ async function* remove(
   context: Context,
 ): AsyncGenerator<TribEvent, void> {
   const { projected: surveyed, earlier } = start;
-  const named = await nodeNamed(context.pool, surveyed, asked.nodeId, {
+  const named = await nodeNamed(context, surveyed, asked.nodeId, {
     forGone: (id) => advice`trib del-node ${seedsOf(surveyed)} ${id}`,
   });
   const { id: nodeId } = named;
@@ -114,7 +111,7 @@ async function* remove(
   const request = { operation: 'del-node', nodeId, withReplicas: asked.withReplicas === true } as const;
   const heirId = successorOf(leaving, start);
   const planNotes = asked.drain && heirId !== nodeId ? undrained(heirId, topology, seedsOf(plan)) : [];
-  yield* runRequest({ projected: topology, earlier, plan, request }, { ...context, planNotes });
+  yield* runRequest({ projected: topology, earlier, plan, request, planNotes }, context);
 }
 
 /** Warns if an earlier run has begun to drain the node's shard, whose new master stays with its slots. */
@@ -138,7 +135,7 @@ async function* removeIfPresent(
 ): AsyncGenerator<TribEvent, string | undefined> {
   const topology = start.projected;
   const word = request.nodeId.trim();
-  const isFound = (await nodesNamed(context.pool, topology, word)).length > 0;
+  const isFound = (await nodesNamed(context, topology, word)).length > 0;
   if (topology.nodes.length === 1 && slotHolders(topology).length === 0) {
     const state = `${formatAddress(topology.seed)} is not part of a cluster.`;
     if (isFound) return state;

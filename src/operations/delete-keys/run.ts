@@ -32,8 +32,8 @@ const maxExamples = 5;
 /** Ends with a "finished" event, whose `keys` were deleted. Throws a TribError. */
 export function deleteKeys(options: DeleteKeysOptions): AsyncGenerator<TribEvent, void> {
   return withContext(options, async function* (context) {
-    const { seeds, node, keysPerSecond, maxLoadPercent, pool } = context;
-    const filter = { ...checkedFilter(context), match: [context.match ?? []].flat() };
+    const { seeds, node, keysPerSecond, maxLoadPercent } = context.options;
+    const filter = { ...checkedFilter(context.options), match: [context.options.match ?? []].flat() };
     if (filter.match.length === 0)
       throw new TribError(
         'usage',
@@ -43,7 +43,7 @@ export function deleteKeys(options: DeleteKeysOptions): AsyncGenerator<TribEvent
     context.pace?.start({ ...moveOptions, maxLoadPercent });
     const topology = await surveySettled(context, seeds);
     yield { type: 'surveyed', topology };
-    const master = node === undefined ? undefined : await masterNamed(pool, topology, node);
+    const master = node === undefined ? undefined : await masterNamed(context, topology, node);
     const chosen = { nodes: answeringNodes(topology).map(refTo), filter, inSlots: master?.slots };
     const step: DeleteKeys = { kind: 'delete-keys', ...chosen, ...(await measure(chosen, context)) };
     if (step.keys === 0) {
@@ -51,7 +51,8 @@ export function deleteKeys(options: DeleteKeysOptions): AsyncGenerator<TribEvent
       return yield* unchanged('delete-keys', state, context.elapsedMs());
     }
     const plan = plainPlan('delete-keys', topology.seed, [step], moveOptions);
-    yield yield* runPlan(plan, topology, { ...context, keysCountedMs: context.clock.monotonicMs() });
+    context.learned.keysCountedMs = context.clock.monotonicMs();
+    yield yield* runPlan(plan, topology, context);
   });
 }
 

@@ -34,8 +34,8 @@ export function drain(options: DrainOptions): AsyncGenerator<TribEvent, void> {
     // A drained node need not be a master, because it may have become a replica of its last slot's new owner.
     const isDrained = earlier !== undefined && hasMovedAll(earlier.plan, topology);
     if (earlier !== undefined && !isDrained)
-      refuseReplacedSource(await nodeNamed(context.pool, topology, asked.nodeId), start);
-    const node = await (isDrained ? nodeNamed : masterNamed)(context.pool, topology, asked.nodeId);
+      refuseReplacedSource(await nodeNamed(context, topology, asked.nodeId), start);
+    const node = await (isDrained ? nodeNamed : masterNamed)(context, topology, asked.nodeId);
     if (isDrained && node.role !== 'master')
       return yield* runRequest({ ...start, plan: nothingLeftOf(earlier) }, context);
     const room = await measureRoom(context.pool, start.actual, node.id, earlier?.halfMoved);

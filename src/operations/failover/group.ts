@@ -1,6 +1,6 @@
 /** Plans the promotion of a replica that Sentinels watch, and runs the plan. */
 
-import type { Context } from '../../context/context.ts';
+import { type Context, withOptions } from '../../context/context.ts';
 import { note, type TribEvent, warning } from '../../context/events.ts';
 import { runPlan } from '../../engine/run-plan.ts';
 import { type NodeRef, plainPlan } from '../../plan/plan.ts';
@@ -36,7 +36,9 @@ export async function* failoverGroup(
   const contenders = contendersAmong(candidates, chosen);
   const { master } = watched;
   if (!force) refuseHandover(group, watched, contenders);
-  const risk = force ? judgeAge(group, watched, contenders, context.allowDataLoss === true) : undefined;
+  const risk = force
+    ? judgeAge(group, watched, contenders, context.options.allowDataLoss === true)
+    : undefined;
   if (risk !== undefined) yield warning(risk);
   const step: SentinelFailover = {
     kind: 'sentinel-failover',
@@ -60,7 +62,7 @@ export async function* failoverGroup(
   const seed = { host, port };
   const plan = plainPlan('failover', seed, [step]);
   // Run IDs end with their processes, and the Sentinels finish a failover themselves: there is nothing to resume.
-  const finished = yield* runPlan(plan, { seed, nodes: [] }, { ...context, savePlan: undefined });
+  const finished = yield* runPlan(plan, { seed, nodes: [] }, withOptions(context, { savePlan: undefined }));
   if (finished.outcome === 'planned') {
     const which = `${contenders.length > 1 ? 'one of ' : ''}${namesOf(contenders)}`;
     yield note(`The Sentinels would promote ${which} in place of ${nameOf(master)}.`);

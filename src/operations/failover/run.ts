@@ -65,7 +65,7 @@ export function failover(options: FailoverOptions): AsyncGenerator<TribEvent, vo
       yield* await checkOpenSlots(placement.plan, topology, context);
       return yield* runRequest({ projected: topology, earlier, ...placement }, context);
     }
-    const replica = await nodeNamed(context.pool, topology, asked.replicaId);
+    const replica = await nodeNamed(context, topology, asked.replicaId);
     const request = { ...asked, replicaId: replica.id };
     // The saved plan is continued, because only it knows the former master, which may have failed during the
     // hand-over.
@@ -92,11 +92,10 @@ export function failover(options: FailoverOptions): AsyncGenerator<TribEvent, vo
 async function untilHandoverPossible(
   topology: Topology,
   request: FailoverRequest | PlacementRequest,
-  context: Context & FailoverOptions,
+  context: Context<FailoverOptions>,
 ): Promise<Topology> {
   if ('way' in request && request.way !== 'manual') return topology;
-  const id =
-    'replicaId' in request ? (await nodeNamed(context.pool, topology, request.replicaId)).id : undefined;
+  const id = 'replicaId' in request ? (await nodeNamed(context, topology, request.replicaId)).id : undefined;
   // A survey may ask the replica before its copy and the master after it, so a link that is down gets time after each copy.
   let [copiedMs, surveyBeganMs] = [0, 0];
   const whyUnsettled = (now: Topology, elapsedMs: number): string[] => {
@@ -108,6 +107,6 @@ async function untilHandoverPossible(
   };
   const mustWait = topology.nodes.some(isPutOff) || whyUnsettled(topology, 0).length > 0;
   return mustWait
-    ? surveySettled(context, context.seeds, { whyUnsettled, parts: { settings: true } })
+    ? surveySettled(context, context.options.seeds, { whyUnsettled, parts: { settings: true } })
     : topology;
 }

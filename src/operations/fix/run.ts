@@ -19,7 +19,7 @@ import { thoseInDoubt } from '../../cluster/slots/old-copies.ts';
 import { openSlotsOf } from '../../cluster/slots/replica-slots.ts';
 import { type SlotFacts, slotsInDoubt, slotsWithStrays } from '../../cluster/slots/slot-facts.ts';
 import { reportSlots } from '../../cluster/slots/slot-report.ts';
-import type { Context } from '../../context/context.ts';
+import { type Context, withOptions } from '../../context/context.ts';
 import { type Finished, note, type TribEvent, warning } from '../../context/events.ts';
 import type { SeededOptions } from '../../context/options.ts';
 import { advice, adviceKey, hintText, type Remedy, say, type Text } from '../../core/advice.ts';
@@ -82,12 +82,10 @@ const maxRounds = 100;
  * change if masters with slots do not answer, and others.
  */
 export function fix(options: FixOptions): AsyncGenerator<TribEvent, void> {
-  return withContext(options, (context) =>
-    new Repair({ ...context, leavesRest: options.rollBack !== true }).run(),
-  );
+  return withContext(options, (context) => new Repair(context).run());
 }
 
-function refuseContradictions(options: Context & FixOptions): void {
+function refuseContradictions(options: FixOptions): void {
   const { rollBack, durable, moveOptions, deleteOldCopies, searchOwners } = options;
   if (rollBack && (durable || moveOptions?.durable))
     throw new TribError(
@@ -118,7 +116,8 @@ interface CopiesFound {
 }
 
 class Repair {
-  readonly #context: Context & FixOptions;
+  readonly #context: Context<FixOptions>;
+  readonly #leavesRest: boolean;
   /** Slots with differing keys, which stay unchanged. */
   readonly #left = new SlotSet();
   readonly #cautions: Text[] = [];
@@ -132,12 +131,13 @@ class Repair {
   #slots = 0;
   #keys = 0;
 
-  constructor(context: Context & FixOptions & { readonly leavesRest: boolean }) {
+  constructor(context: Context<FixOptions>) {
     this.#context = context;
+    this.#leavesRest = context.options.rollBack !== true;
   }
 
   async *run(): AsyncGenerator<TribEvent, void> {
-    refuseContradictions(this.#context);
+    refuseContradictions(this.#context.options);
     let before = '';
     for (let round = 1; ; round++) {
       const diagnosis = await this.#diagnose();
@@ -156,7 +156,11 @@ class Repair {
       const isReaddressing = plan.steps.every(({ kind }) => kind === 'readdress');
       const steps = isReaddressing && round > 1 ? 'readdress' : JSON.stringify(plan.steps);
       if (plan.steps.length === 0 || steps === before || round > maxRounds) {
-        if (left.length > 0) yield* runPlan({ ...plan, steps: [] }, topology, { ...this.#context, left });
+        if (left.length > 0)
+          yield* runPlan({ ...plan, steps: [] }, topology, this.#context, {
+            left,
+            leavesRest: this.#leavesRest,
+          });
         yield* this.#end(diagnosis, plan);
         return;
       }
@@ -187,14 +191,15 @@ class Repair {
   }
 
   #bare({ seed }: Topology): Plan {
-    return plainPlan('fix', seed, [], this.#context.moveOptions);
+    return plainPlan('fix', seed, [], this.#context.options.moveOptions);
   }
 
   /** Old copies would bring deleted keys back, so they are gathered only on request. */
   async #oldCopiesIn(diagnosis: Diagnosis, left: readonly LeftJournal[]): Promise<CopiesFound> {
     const { topology, facts, moving } = diagnosis;
     if (isRecovering(topology)) return { deletions: [], unjournaled: [], notGathered: [], gathered: [] };
-    const { pool, searchOwners, deleteOldCopies } = this.#context;
+    const { pool } = this.#context;
+    const { searchOwners, deleteOldCopies } = this.#context.options;
     const { deletions } = await recoverySteps(
       searchOwners ? [] : left,
       this.#bare(topology),
@@ -244,7 +249,7 @@ class Repair {
     const isMoving = isOfMoves(finding, moving.slots);
     const hasOldCopies = slotsOfCopies(this.#oldCopies).within(finding.slots).size > 0;
     if (this.#approved === undefined && !isMoving && !hasOldCopies) return finding;
-    const flags = this.#context.withUnreachable ? ['--fix-with-unreachable-masters'] : [];
+    const flags = this.#context.options.withUnreachable ? ['--fix-with-unreachable-masters'] : [];
     const same = [[], flags].map((words) => adviceKey(advice`trib fix ${seedsOf(topology)} ${words}`));
     const isSame = ({ command }: Remedy): boolean => same.includes(adviceKey(command));
     if (!finding.remedies?.some(isSame)) return finding;
@@ -261,10 +266,10 @@ class Repair {
 
   #request({ moving }: Diagnosis, ofOldCopies: SlotSet): FixRequest {
     return {
-      searchOwners: this.#context.searchOwners ?? false,
-      withUnreachable: this.#context.withUnreachable ?? false,
-      rollBack: this.#context.rollBack ?? false,
-      options: this.#context.moveOptions ?? defaultMoveOptions,
+      searchOwners: this.#context.options.searchOwners ?? false,
+      withUnreachable: this.#context.options.withUnreachable ?? false,
+      rollBack: this.#context.options.rollBack ?? false,
+      options: this.#context.options.moveOptions ?? defaultMoveOptions,
       wereOpen: this.#wereOpen,
       leave: new SlotSet([...this.#left, ...moving.slots, ...ofOldCopies]),
     };
@@ -272,7 +277,8 @@ class Repair {
 
   /** Asks the nodes of the first round too, which the others may have forgotten since. */
   async #survey(): Promise<Topology> {
-    const { pool, seeds } = this.#context;
+    const { pool } = this.#context;
+    const { seeds } = this.#context.options;
     const known = this.#approved?.nodes.filter(isUp).map(({ address }) => address) ?? [];
     const ask = (settings: boolean) =>
       survey(pool, [...seeds, ...known], { migrations: true, settings, waitMs: outageWaitMs });
@@ -283,7 +289,7 @@ class Repair {
 
   async #diagnose(): Promise<Diagnosis> {
     const { topology, moving } =
-      this.#context.includeMoving === true
+      this.#context.options.includeMoving === true
         ? { topology: await this.#survey(), moving: noMoves }
         : await findExternalMigrations(this.#context, () => this.#survey());
     await refuseLoneBehindSidecar(this.#context.pool, topology);
@@ -306,7 +312,7 @@ class Repair {
   ): AsyncGenerator<TribEvent, Finished | undefined> {
     const context = first
       ? this.#context
-      : { ...this.#context, approve: undefined, savePlan: undefined, allowDataLoss: undefined };
+      : withOptions(this.#context, { approve: undefined, savePlan: undefined, allowDataLoss: undefined });
     let began = false;
     const emit = (event: TribEvent): void => {
       if (event.type === 'step-started' && !began) context.emit(fixingEvent(topology, plan));
@@ -316,12 +322,12 @@ class Repair {
       context.emit(event);
     };
     try {
-      return yield* runPlan(plan, topology, {
-        ...context,
-        emit,
-        hasSequel: true,
-        left,
-      });
+      return yield* runPlan(
+        plan,
+        topology,
+        { ...context, emit },
+        { left, hasNextPlan: true, leavesRest: this.#leavesRest },
+      );
     } catch (error) {
       if (!(error instanceof KeysDiffer)) throw error;
       if (!error.mayReplace) this.#cautions.push(hintText(error.remedies));
@@ -335,14 +341,14 @@ class Repair {
 
   /** Reports what is left after the last round. */
   async *#end({ topology, findings, facts, moving }: Diagnosis, plan: Plan): AsyncGenerator<TribEvent, void> {
-    const judged = this.#context.judge?.(findings, topology) ?? findings;
+    const judged = this.#context.options.judge?.(findings, topology) ?? findings;
     // A move that ends by itself is no fault, unless it was to be undone.
     const endsByItself = (finding: Finding): boolean =>
-      this.#context.rollBack !== true && isOfMoves(finding, moving.slots);
+      this.#context.options.rollBack !== true && isOfMoves(finding, moving.slots);
     const healthy = !hasErrors(
       judged.filter((finding) => !this.#isAccepted(finding) && !endsByItself(finding)),
     );
-    const searched = this.#context.searchOwners ?? false;
+    const searched = this.#context.options.searchOwners ?? false;
     const doubtful = slotsInDoubt(topology);
     const strays = slotsWithStrays(topology, facts);
     if (searched) {
@@ -350,12 +356,12 @@ class Repair {
       yield { type: 'slots-examined', searched, slots };
     }
     const unsearched = [...strays].filter((slot) => !doubtful.has(slot) && !moving.slots.has(slot));
-    const areKept = this.#context.deleteOldCopies === true && unsearched.length > 0;
+    const areKept = this.#context.options.deleteOldCopies === true && unsearched.length > 0;
     if (unsearched.length > 0 && !searched)
       yield strayNote(unsearched, areKept && this.#oldCopies.length === 0);
     if (this.#left.size > 0) yield* leftNotes(this.#left, this.#cautions, searched);
     yield* this.#oldCopies.map(oldCopiesNote);
-    const undo = this.#context.rollBack === true ? ['--roll-back'] : [];
+    const undo = this.#context.options.rollBack === true ? ['--roll-back'] : [];
     for (const reason of moving.reasons)
       yield note(
         say`${reason} They were skipped. To repair them anyway, add --fix-moving-slots: ${advice`trib fix ${seedsOf(topology)} ${undo} --fix-moving-slots`}`,
@@ -372,7 +378,7 @@ class Repair {
   /** With `withUnreachable`, unreachable nodes do not count as a failure. */
   #isAccepted({ kind, causedBy }: Finding): boolean {
     return (
-      this.#context.withUnreachable === true &&
+      this.#context.options.withUnreachable === true &&
       (kind === 'unreachable' ||
         kind === 'failing' ||
         (kind === 'unknown-node' && causedBy === 'unreachable'))

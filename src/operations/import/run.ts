@@ -87,7 +87,7 @@ export function importKeys(
       await refuseReplica(sources, source);
       const masters = slotHolders(topology).map((node) => context.pool.at(node));
       ({ fromDb } = await withSourceDatabase(options, { found, isFile: false, masters }));
-      ({ databases, others } = await chooseDatabases(found, masters, { ...context, fromDb }));
+      ({ databases, others } = await chooseDatabases(found, masters, { ...options, fromDb }));
       if (isZeroOpen(options)) {
         const numbers = databases.map(({ database }) => database);
         const sides = { source: sources.at(source), masters, databases: numbers };

@@ -46,26 +46,31 @@ type Result = Omit<KeyReport, 'mayRepeat'>;
 /** Yields "keys-listed" no faster than the caller reads, and ends with "keys-counted" and "finished". Throws a TribError. */
 export function keys(options: KeysOptions): AsyncGenerator<TribEvent, void> {
   return withContext(options, async function* (context) {
-    const { seeds, node, biggest, byPrefix, maxLoadPercent, pool } = context;
-    const filter = checkedFilter(context);
-    refuseWrongReport(context);
+    const { seeds, node, biggest, byPrefix, maxLoadPercent } = context.options;
+    const filter = checkedFilter(context.options);
+    refuseWrongReport(context.options);
     context.pace?.start({ ...defaultMoveOptions, maxLoadPercent });
-    const { hottest } = context;
+    const { hottest } = context.options;
     if (hottest !== undefined) {
-      const { report, warnings } = await findHottest({ ...context, hottest });
+      const { report, warnings } = await findHottest({
+        ...context,
+        options: { ...context.options, hottest },
+      });
       yield { type: 'keys-counted', ...report };
       yield* warnings;
       yield finishedWithoutMoves('keys', !report.unavailable?.length, context.elapsedMs());
       return;
     }
     const master =
-      node === undefined ? undefined : await masterNamed(pool, await surveySettled(context, seeds), node);
+      node === undefined ? undefined : await masterNamed(context, await surveySettled(context, seeds), node);
     const data = await openDataSet(seeds, context, forReading(context.pool));
     try {
       await requireDatabase(data, filter);
       const scan = new KeyScan(data, { filter, inSlots: master?.slots }, context);
       const result =
-        biggest !== undefined || byPrefix ? await measure(scan, data, context) : yield* list(scan, context);
+        biggest !== undefined || byPrefix
+          ? await measure(scan, data, context)
+          : yield* list(scan, context.options);
       if (scan.mayRepeat) yield warning(mayRepeatWarning);
       yield { type: 'keys-counted', ...result, mayRepeat: scan.mayRepeat };
     } finally {
@@ -103,10 +108,10 @@ async function* list(
   return { count };
 }
 
-async function measure(scan: KeyScan, data: DataSet, context: Context & KeysOptions): Promise<Result> {
-  const { separator = ':', depth = 1 } = context;
-  const biggest = context.biggest === undefined ? undefined : new Biggest(context.biggest);
-  const prefixes = context.byPrefix ? new Prefixes(separator, depth) : undefined;
+async function measure(scan: KeyScan, data: DataSet, context: Context<KeysOptions>): Promise<Result> {
+  const { separator = ':', depth = 1 } = context.options;
+  const biggest = context.options.biggest === undefined ? undefined : new Biggest(context.options.biggest);
+  const prefixes = context.options.byPrefix ? new Prefixes(separator, depth) : undefined;
   const commands = [['MEMORY', 'USAGE'], ...(prefixes ? [['PTTL']] : []), ...(biggest ? [['TYPE']] : [])];
   const titles = commands.map((command) => command.join(' '));
   const read = async (names: KeyName[]) => ({ names, answers: await data.askEach(names, ...commands) });

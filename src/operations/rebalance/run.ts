@@ -68,7 +68,8 @@ export function rebalance(options: RebalanceOptions): AsyncGenerator<TribEvent, 
     for (const node of idle) yield ignoredWeight(node, asked.weights.get(node.id) ?? 0, topology);
     const weights = new Map([...asked.weights].filter(([id]) => idle.every((node) => node.id !== id)));
     const request = { ...asked, weights };
-    const { pool, clock, measureMs = defaultMeasureMs } = context;
+    const { pool, clock } = context;
+    const { measureMs = defaultMeasureMs } = context.options;
     const { by } = request;
     let loads: SlotLoads | undefined;
     if (isLoadUnit(by)) {
@@ -155,14 +156,10 @@ function pileUpNotes(topology: Topology): TribEvent[] {
   return [note(say`Masters pile up on a host or in a zone. To spread them: ${spread}`)];
 }
 
-async function withIds(
-  request: RebalanceRequest,
-  start: Start,
-  { pool }: Context,
-): Promise<RebalanceRequest> {
+async function withIds(request: RebalanceRequest, start: Start, context: Context): Promise<RebalanceRequest> {
   const weights = new Map<string, number>();
   for (const [name, weight] of request.weights) {
-    const node = await nodeNamed(pool, start.projected, name);
+    const node = await nodeNamed(context, start.projected, name);
     // The shard of an earlier run keeps its weight after a failover. No master is emptied unless it is named.
     const id = weight > 0 ? successorOf(node, start) : node.id;
     if (weights.has(id))

@@ -7,6 +7,7 @@ import { mayBeReplaced } from '../../cluster/model/node-state.ts';
 import type { Topology } from '../../cluster/model/topology.ts';
 import { type ClusterNode, hasAddress, nodeById } from '../../cluster/model/topology.ts';
 import { seedsOf } from '../../cluster/remedies/remedy.ts';
+import type { Context } from '../../context/context.ts';
 import type { TribEvent } from '../../context/events.ts';
 import type { SeededOptions } from '../../context/options.ts';
 import { advice, type Text } from '../../core/advice.ts';
@@ -54,15 +55,15 @@ export function replaceNode(options: ReplaceNodeOptions): AsyncGenerator<TribEve
     if ('type' in start) return void (yield start);
     const { projected: topology, earlier } = start;
     const word = options.oldId(topology);
-    if (earlier !== undefined && (await isOnlyRemovalLeft(word, earlier, pool)))
+    if (earlier !== undefined && (await isOnlyRemovalLeft(word, earlier, context)))
       return void (yield yield* continueEarlier(earlier.saved, context));
-    const old = await nodeNamed(pool, topology, word, {
+    const old = await nodeNamed(context, topology, word, {
       forGone: (id) => advice`trib replace-node ${seedsOf(topology)} ${id} ${formatAddress(options.newNode)}`,
       insteadFor: await stepsForUnplaced(start, options.newNode, pool),
     });
     const oldId = old.id;
     const successor = mayBeReplaced(topology, old) ? await findSuccessor(old, start, pool) : 'none';
-    const surveyed = await surveyNewcomer(pool, topology, options.newNode);
+    const surveyed = await surveyNewcomer(context, topology, options.newNode);
     const isHalfAdded = isJoinedBy(earlier?.saved, surveyed.node);
     const newcomer = isHalfAdded ? await withoutTraces(pool, topology, surveyed) : surveyed;
     const masterId = typeof successor === 'string' ? (old.masterId ?? oldId) : successor.id;
@@ -80,11 +81,11 @@ export function replaceNode(options: ReplaceNodeOptions): AsyncGenerator<TribEve
 async function isOnlyRemovalLeft(
   oldWord: string,
   { saved, actual }: Earlier,
-  pool: ClientPool,
+  context: Context,
 ): Promise<boolean> {
   const member = nodeById(actual, stepsOf(saved.steps, 'join')[0]?.node.id ?? '');
   if (member === undefined) return false;
-  return member.slotCount > 0 || (await nodesNamed(pool, actual, oldWord)).length === 0;
+  return member.slotCount > 0 || (await nodesNamed(context, actual, oldWord)).length === 0;
 }
 
 /** Returns other advice, by ID, for the dead masters without an address that the planner would refuse. */

@@ -48,8 +48,8 @@ export function replicate(
     if ('type' in start) return void (yield start);
     if (asksToSpread(options)) return yield* spread(start, context);
     const { projected: topology, earlier } = start;
-    const master = await nodeNamed(pool, topology, options.master, { joinsWith: [] });
-    const node = await nodeNamed(pool, topology, options.replica, {
+    const master = await nodeNamed(context, topology, options.master, { joinsWith: [] });
+    const node = await nodeNamed(context, topology, options.replica, {
       joinsWith: ['--replica', '--master-id', master.id],
     });
     const request = { operation: 'replicate', node: refTo(node), master: refTo(master) } as const;
@@ -74,11 +74,11 @@ function asksToSpread(options: ZonedOptions): options is SpreadReplicasOptions {
   return 'spread' in options && options.spread === true;
 }
 
-async function* spread(start: Start, context: Context & ZonedOptions): AsyncGenerator<TribEvent, void> {
+async function* spread(start: Start, context: Context<ZonedOptions>): AsyncGenerator<TribEvent, void> {
   const { earlier } = start;
   const topology = withoutBars(start);
-  requireZones(topology.nodes, context.zones);
-  yield* zoneWarnings(topology.nodes, context.zones).map(warning);
+  requireZones(topology.nodes, context.options.zones);
+  yield* zoneWarnings(topology.nodes, context.options.zones).map(warning);
   const plan = planSpreadReplicas(topology);
   yield* limitsOfSpread(topology).map((text) => note(text));
   // A run that was killed on another machine can have left its bars.
@@ -92,7 +92,7 @@ async function* spread(start: Start, context: Context & ZonedOptions): AsyncGene
     );
   if (plan.steps.length === 0 && earlier === undefined)
     return yield* unchanged('replicate', 'No replica has a better master.', context.elapsedMs());
-  const remarks = (after: Topology) => requireSpread(withZones(after, context.zones));
+  const remarks = (after: Topology) => requireSpread(withZones(after, context.options.zones));
   yield* runRequest({ ...start, plan, remarks }, context);
 }
 

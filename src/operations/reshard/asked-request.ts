@@ -47,15 +47,15 @@ export class AskedRequest {
       if (plan.operation !== 'reshard') return false;
       this.#answers ??= this.#ask(
         topology,
-        async (word) => (await masterNamed(pool, topology, word)).id,
+        async (word) => (await masterNamed({ pool }, topology, word)).id,
         plan,
       );
       const asked = await this.#answers;
       const isSameWith = async (holders: ReadonlyMap<string, string>): Promise<boolean> => {
         // Any role and former addresses are accepted, because a master may have failed over or moved since.
         const named = await withIds(asked, async (word) => {
-          const former = await formerHolder(pool, topology, word.trim(), holders);
-          return (former ?? (await nodeNamed(pool, topology, word))).id;
+          const former = await formerHolder({ pool }, topology, word.trim(), holders);
+          return (former ?? (await nodeNamed({ pool }, topology, word))).id;
         });
         return isSameRequest(named, plan, topology);
       };

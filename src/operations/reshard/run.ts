@@ -1,11 +1,11 @@
 /** Moves a number of slots, or given slots, to one master. */
 
-import type { ClientPool } from '../../client/pool.ts';
 import { findProblems } from '../../cluster/findings/health.ts';
 import { findMaster, noMatch } from '../../cluster/model/find-node.ts';
 import type { ClusterNode } from '../../cluster/model/topology.ts';
 import { mastersOf, nameOfId, nameOfNode, type Topology } from '../../cluster/model/topology.ts';
 import { seedsOf } from '../../cluster/remedies/remedy.ts';
+import type { Context } from '../../context/context.ts';
 import type { TribEvent } from '../../context/events.ts';
 import type { SeededOptions } from '../../context/options.ts';
 import { type AdvisedCommand, advice, asAlternative, type Hint, say } from '../../core/advice.ts';
@@ -45,9 +45,9 @@ export function reshard(options: ReshardOptions): AsyncGenerator<TribEvent, void
     const start = yield* takeUpEarlier(found, context);
     if ('type' in start) return void (yield start);
     const { projected: topology, earlier } = start;
-    const anyIdOf = async (word: string) => (await nodeNamed(context.pool, topology, word)).id;
+    const anyIdOf = async (word: string) => (await nodeNamed(context, topology, word)).id;
     const idOf: MasterIdOf = async (word, as) => {
-      const named = await (as === 'target' ? targetNamed : nodeNamed)(context.pool, topology, word);
+      const named = await (as === 'target' ? targetNamed : nodeNamed)(context, topology, word);
       // A repeated command uses the node's successor, because it may have failed over since the earlier run.
       const id = earlier === undefined ? named.id : successorOf(named, start);
       return findMaster(topology, id, as === 'target' ? (replica) => howToFree(replica, topology) : undefined)
@@ -67,8 +67,8 @@ export function reshard(options: ReshardOptions): AsyncGenerator<TribEvent, void
 /**
  * Finds the target. `--to all` gets its own advice: it looks like `--from all`, but a reshard has one target.
  */
-function targetNamed(pool: ClientPool, topology: Topology, word: string): Promise<ClusterNode> {
-  return nodeNamed(pool, topology, word, { joinsWith: [] }).catch((error: unknown) => {
+function targetNamed(context: Context, topology: Topology, word: string): Promise<ClusterNode> {
+  return nodeNamed(context, topology, word, { joinsWith: [] }).catch((error: unknown) => {
     if (word.trim() !== 'all') throw error;
     const seeds = seedsOf(topology);
     throw noMatch(word, [

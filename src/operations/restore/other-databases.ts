@@ -2,10 +2,10 @@
 
 import type { Context } from '../../context/context.ts';
 import type { TribEvent } from '../../context/events.ts';
+import type { SeededOptions } from '../../context/options.ts';
 import { filterAsync } from '../../core/collections.ts';
 import type { Selection } from '../../core/selection.ts';
 import type { FoundFile } from '../../plan/steps/restore-files.ts';
-import type { Address } from '../../protocol/text/addresses.ts';
 import type { CopyDifference } from '../../transfer/copy-difference.ts';
 import { forReading, openDataSet } from '../../transfer/live/open.ts';
 import { Scope } from '../../transfer/live/scope.ts';
@@ -14,7 +14,7 @@ import { compareBackup } from '../verify/compare-backup.ts';
 import { Findings } from '../verify/findings.ts';
 import { Reading } from '../verify/reading.ts';
 
-type Restoring = Context & Selection & TypedUrls & { readonly seeds: readonly Address[] };
+type Restoring = Context<SeededOptions & Selection & TypedUrls>;
 
 /** Notes whether the target has a key that is not a copy of one in the files. */
 class ForeignKeys extends Findings {
@@ -34,8 +34,8 @@ export async function settleZero(
   copied: readonly number[],
   context: Restoring,
 ): Promise<readonly TribEvent[]> {
-  if (copied.length === 0 || !isZeroOpen(context)) return [];
-  const target = await openDataSet(context.seeds, context, forReading(context.pool));
+  if (copied.length === 0 || !isZeroOpen(context.options)) return [];
+  const target = await openDataSet(context.options.seeds, context, forReading(context.pool));
   const used = target.databases.filter((db) => db !== 0);
   target.close();
   const occupied = await filterAsync(
@@ -49,7 +49,7 @@ export async function settleZero(
 
 /** A restore leaves no record, so only keys that are equal to those of the files count as its copies. */
 async function hasForeignKeys(files: readonly FoundFile[], db: number, context: Restoring): Promise<boolean> {
-  const target = await openDataSet(context.seeds, context, forReading(context.pool), undefined, db);
+  const target = await openDataSet(context.options.seeds, context, forReading(context.pool), undefined, db);
   try {
     const [scope, foreign] = [new Scope({ fromDb: db, toDb: db }), new ForeignKeys()];
     const reading = new Reading([target], scope, { ...context, emit: () => {} });

@@ -1,7 +1,6 @@
 /** Adds whole shards to a cluster, or removes them. */
 
 import { isTemporary } from '../../client/command.ts';
-import type { ClientPool } from '../../client/pool.ts';
 import { withViews } from '../../cluster/model/merge.ts';
 import {
   type NodeView,
@@ -12,6 +11,7 @@ import {
 } from '../../cluster/model/topology.ts';
 import { placerFor, requireZones, withZones, type Zones, zoneWarnings } from '../../cluster/model/zones.ts';
 import { seedsOf } from '../../cluster/remedies/remedy.ts';
+import type { Context } from '../../context/context.ts';
 import { note, type TribEvent, unchanged, warning } from '../../context/events.ts';
 import type { ZonedOptions } from '../../context/options.ts';
 import { type AdvisedCommand, advice, asAlternative, say, withFlag } from '../../core/advice.ts';
@@ -55,7 +55,6 @@ export interface ScaleOptions extends ZonedOptions, WaitForNodesOptions {
 export function scale(options: ScaleOptions): AsyncGenerator<TribEvent, void> {
   const { add = [], remove = [], replicas, zones } = options;
   return withContext(options, async function* (context) {
-    const { pool } = context;
     if (add.length + remove.length === 0) throw new TribError('usage', 'Name the nodes to add or to remove.');
     await waitForNodes(add, context);
     const found = withZones(await surveySettled(context, options.seeds), zones);
@@ -65,8 +64,8 @@ export function scale(options: ScaleOptions): AsyncGenerator<TribEvent, void> {
     const { projected: surveyed, earlier } = start;
     refuseNoCluster(surveyed);
 
-    const added = yield* withTheirZones(await surveyAdded(pool, start, add), surveyed, zones);
-    const { topology, absent, removedAs, ...removal } = await findRemoved(pool, start, options);
+    const added = yield* withTheirZones(await surveyAdded(context, start, add), surveyed, zones);
+    const { topology, absent, removedAs, ...removal } = await findRemoved(context, start, options);
     const moveOptions = { ...defaultMoveOptions, ...options.moveOptions };
     const { plan, notes } = planScale(withZones(topology, zones), {
       added,
@@ -91,7 +90,7 @@ export function scale(options: ScaleOptions): AsyncGenerator<TribEvent, void> {
     // request after they have left.
     const { removed, removedAs: words = {} } = earlier?.saved.operation === 'scale' ? earlier.saved : plan;
     const named = { ...plan, removed, removedAs: { ...words, ...removedAs } };
-    yield* runRequest({ projected: topology, earlier, plan: named, request }, { ...context, planNotes });
+    yield* runRequest({ projected: topology, earlier, plan: named, request, planNotes }, context);
   });
 }
 
@@ -104,12 +103,13 @@ function refuseNoCluster(topology: Topology): void {
 }
 
 async function surveyAdded(
-  pool: ClientPool,
+  context: Context,
   { projected: topology, earlier }: Start,
   addresses: readonly Address[],
 ): Promise<Newcomer[]> {
+  const { pool } = context;
   const asking = addresses.map((address) =>
-    surveyNewcomer(pool, topology, address).catch(async (error: unknown) => {
+    surveyNewcomer(context, topology, address).catch(async (error: unknown) => {
       if (!isTemporary(error) || (await atAddress(pool, topology.nodes, address)).length === 0) throw error;
       throw new TribError(error.code, error.text, {
         ...error.asCause,
@@ -149,7 +149,8 @@ function* withTheirZones(
 }
 
 /** `topology` gains the nodes that only these names lead to. `absent`: the quoted names of those that have left. */
-async function findRemoved(pool: ClientPool, start: Start, { remove = [], ifExists }: ScaleOptions) {
+async function findRemoved(context: Context, start: Start, { remove = [], ifExists }: ScaleOptions) {
+  const { pool } = context;
   let topology = start.projected;
   const saved = start.earlier?.saved;
   const isEmptied = start.earlier !== undefined && hasMovedAll(start.earlier.plan, topology);
@@ -158,8 +159,8 @@ async function findRemoved(pool: ClientPool, start: Start, { remove = [], ifExis
   for (const word of remove.map((given) => given.trim())) {
     // If the name matches no member, the saved plan gives its ID, because the node may have a new address.
     const node =
-      (await nodesNamed(pool, topology, word)).length > 0
-        ? await nodeNamed(pool, topology, word)
+      (await nodesNamed(context, topology, word)).length > 0
+        ? await nodeNamed(context, topology, word)
         : nodeById(topology, (saved?.operation === 'scale' && saved.removedAs?.[word]) || '');
     if (node !== undefined) {
       topology = await withNamedNode(pool, topology, node);
@@ -169,7 +170,7 @@ async function findRemoved(pool: ClientPool, start: Start, { remove = [], ifExis
     }
     // The unknown name is skipped, because the earlier run has removed that node.
     if (isEmptied) continue;
-    if (ifExists !== true) await refuseUnknown(word, pool, topology);
+    if (ifExists !== true) await refuseUnknown(word, context, topology);
     const view = await findForgotten(pool, topology, word);
     if (view === undefined) absent.push(quotedInput(word));
     else forgotten.push(view);
@@ -179,9 +180,9 @@ async function findRemoved(pool: ClientPool, start: Start, { remove = [], ifExis
 }
 
 /** Throws the error with which `nodeNamed` explains a word that is no member. */
-async function refuseUnknown(word: string, pool: ClientPool, topology: Topology): Promise<void> {
+async function refuseUnknown(word: string, context: Context, topology: Topology): Promise<void> {
   const forGone = (id: string): AdvisedCommand => advice`trib del-node ${seedsOf(topology)} ${id}`;
-  await nodeNamed(pool, topology, word, { forGone }).catch((error: unknown) => {
+  await nodeNamed(context, topology, word, { forGone }).catch((error: unknown) => {
     if (!(error instanceof TribError)) throw error;
     const ifLeft = withFlag('If it may have left already, add --if-exists.', '--if-exists');
     throw new TribError(error.code, error.text, {

@@ -35,7 +35,7 @@ async function addsSame(
   const asking = add.map(async (address) => {
     const view = await findNodeAt(pool, address).catch(ifFailed(undefined));
     const former = await formerHolder(
-      pool,
+      { pool },
       topology,
       formatAddress(address),
       formerHoldersOf(plan, topology),
@@ -56,9 +56,9 @@ async function removesSame(
   const leaving = stepsOf(plan.steps, 'forget');
   const ids: string[] = [];
   for (const word of remove) {
-    const former = await formerHolder(pool, topology, word, formerHoldersOf(plan, topology));
+    const former = await formerHolder({ pool }, topology, word, formerHoldersOf(plan, topology));
     const isLeaving = former !== undefined && idsOf(leaving).includes(former.id);
-    const members = isLeaving ? [former] : await nodesNamed(pool, topology, word);
+    const members = isLeaving ? [former] : await nodesNamed({ pool }, topology, word);
     const named = members.length > 0 ? members : leaving.filter(({ id }) => id === plan.removedAs?.[word]);
     if (named.length === 0 && ifExists !== true) return false;
     ids.push(...named.map(({ id }) => id));

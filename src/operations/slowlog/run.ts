@@ -23,24 +23,27 @@ const settingNames = ['slowlog-log-slower-than', 'slowlog-max-len'];
 
 /** Yields "slowlog-read", and ends with a "finished" event; `ok` if every node was read. Throws a TribError. */
 export function slowlog(options: SlowlogOptions): AsyncGenerator<TribEvent, void> {
-  return withContext(options, async function* ({ pool, seeds, sinceMs, values = false, elapsedMs }) {
-    const { nodes } = await surveyMembers(pool, seeds);
-    const positions = await askKeyPositions(pool, nodes);
-    const commands = new SlowCommands(positions, values);
-    const sinceSeconds = sinceMs === undefined ? undefined : sinceMs / 1000;
-    const { answers, unavailable } = await askEachNode(pool, nodes, async (client, node) => {
-      const { entries, ...reach } = await readLog(client);
-      for (const entry of entries)
-        if (entry.agoSeconds <= (sinceSeconds ?? entry.agoSeconds)) commands.add(nameOfNode(node), entry);
-      return { ...reach, node: nameOfNode(node) };
-    });
-    yield { type: 'slowlog-read', ...commands.report, unavailable };
-    yield* gapsIn(answers, sinceSeconds).map(warning);
-    if (positions.size === 0 && answers.length > 0)
-      yield warning('The nodes deny COMMAND, so trib cannot tell keys from values, and shows few keys.');
-    yield* leftOut(unavailable);
-    yield finishedWithoutMoves('slowlog', unavailable.length === 0, elapsedMs());
-  });
+  return withContext(
+    options,
+    async function* ({ pool, elapsedMs, options: { seeds, sinceMs, values = false } }) {
+      const { nodes } = await surveyMembers(pool, seeds);
+      const positions = await askKeyPositions(pool, nodes);
+      const commands = new SlowCommands(positions, values);
+      const sinceSeconds = sinceMs === undefined ? undefined : sinceMs / 1000;
+      const { answers, unavailable } = await askEachNode(pool, nodes, async (client, node) => {
+        const { entries, ...reach } = await readLog(client);
+        for (const entry of entries)
+          if (entry.agoSeconds <= (sinceSeconds ?? entry.agoSeconds)) commands.add(nameOfNode(node), entry);
+        return { ...reach, node: nameOfNode(node) };
+      });
+      yield { type: 'slowlog-read', ...commands.report, unavailable };
+      yield* gapsIn(answers, sinceSeconds).map(warning);
+      if (positions.size === 0 && answers.length > 0)
+        yield warning('The nodes deny COMMAND, so trib cannot tell keys from values, and shows few keys.');
+      yield* leftOut(unavailable);
+      yield finishedWithoutMoves('slowlog', unavailable.length === 0, elapsedMs());
+    },
+  );
 }
 
 async function readLog(client: NodeClient): Promise<Omit<Reach, 'node'> & { readonly entries: Entry[] }> {

@@ -56,13 +56,13 @@ export interface SyncOptions extends TargetOptions, SourceAddress, Selection {
   readonly stateDir?: string | undefined;
 }
 
-/** `predecessor`: the job ID of the sync to take over from. Changes nothing. Throws a TribError. */
+/** Plans the sync, and notes which running sync it takes over from. Changes no server. Throws a TribError. */
 export async function planSync(
   options: SyncOptions & TypedUrls,
   topology: Topology,
   given: Ends,
   context: Context,
-): Promise<{ readonly step: SyncKeys; readonly predecessor?: string | undefined }> {
+): Promise<SyncKeys> {
   const warn = (message: string): void => context.emit(warning(message));
   const empty = emptyDatabase(options.fromDb, given.source.realDatabases, 'the source');
   if (empty !== undefined) warn(empty);
@@ -70,14 +70,15 @@ export async function planSync(
   const masters = slotHolders(topology).map(refTo);
   const step = { ...(await planStep(options, masters, ends)), ...(zeroMeans && { zeroMeans }) };
   const predecessor = await findPredecessor(step, ends);
+  context.learned.predecessor = predecessor;
   // Otherwise the copies of a sync on another machine would be refused as foreign keys, with advice to replace them.
   if (step.until === 'cutover' && !options.dryRun)
-    await refuseLocked(plainPlan('sync', topology.seed, [step], defaultMoveOptions), topology, {
-      ...context,
-      predecessor,
-    });
-  const { start, saved } = await admitPlanned(step, ends, { ...context, predecessor });
-  if (start === 'complete') return { step };
+    await refuseLocked(plainPlan('sync', topology.seed, [step], defaultMoveOptions), topology, context);
+  const { start, saved } = await admitPlanned(step, ends, context);
+  if (start === 'complete') {
+    context.learned.predecessor = undefined;
+    return step;
+  }
   if (predecessor !== undefined)
     context.emit(
       note('A running sync follows this source. It goes on until the cutover takes over from it.'),
@@ -88,7 +89,7 @@ export async function planSync(
   if (step.until === 'cutover') for (const event of await planCutover(ends, retry)) context.emit(event);
   if (saved?.usage) warnOfUsage(saved.usage, 'During earlier runs', context.emit);
   if (options.dryRun && step.readsStream) await watchUsage(ends, options.watchMs ?? defaultWatchMs, context);
-  return { step, predecessor };
+  return step;
 }
 
 /**
@@ -251,7 +252,7 @@ async function* warningsOf(step: SyncKeys, { source, target }: Ends): AsyncGener
 
 /** Throws a TribError ("unsafe"). */
 async function admitPlanned(step: SyncKeys, ends: Ends, context: Context): Promise<Admission> {
-  const { dryRun, approve } = context;
+  const { dryRun, approve } = context.options;
   const warn = (message: string): void => context.emit(warning(message));
   const checkpoint = new Checkpoint(step, ends);
   for (const file of checkpoint.unreadable)
@@ -261,7 +262,7 @@ async function admitPlanned(step: SyncKeys, ends: Ends, context: Context): Promi
   if (libraries.length > 0)
     warn(`On the target, function libraries will be replaced or deleted: ${libraries.join(', ')}.`);
   // A running sync watches the target, and its writes would look like those of another client.
-  if (context.predecessor !== undefined) return admission;
+  if (context.learned.predecessor !== undefined) return admission;
   // The step inspects the target anyway. Do it here too only for a dry run, a first run, or before asking about
   // --replace-target.
   const isNeeded = dryRun || (step.replaceTarget ? approve !== undefined : saved === undefined);
@@ -269,7 +270,7 @@ async function admitPlanned(step: SyncKeys, ends: Ends, context: Context): Promi
   const isContinued =
     start === 'doubtful' && isNeeded ? await inspect(inspection, context) : start === 'continued';
   if (!dryRun || !isContinued || !step.readsStream) return admission;
-  if (!context.allowDataLoss)
+  if (!context.options.allowDataLoss)
     await refuseSourceLoss(saved?.feeds ?? [], [], { ends, checkpoint, signal: context.signal });
   context.emit(note(continuing));
   return admission;

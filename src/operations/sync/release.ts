@@ -53,7 +53,7 @@ async function findNodes(address: SourceAddress, context: Context): Promise<Foun
     return { pool, nodes: layout.nodes, names: layout.names, failures: [] };
   } catch (error) {
     if (!isTemporary(error)) throw error;
-    const pool = poolOfSource(context.pool, context);
+    const pool = poolOfSource(context.pool, context.options);
     try {
       return await withoutMaster(pool, address, error);
     } catch (other) {

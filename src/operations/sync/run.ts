@@ -1,7 +1,7 @@
 /** Copies a cluster or server to another cluster while applications write to it, and releases it after a cutover. */
 
 import { slotHolders, type Topology } from '../../cluster/model/topology.ts';
-import type { Context } from '../../context/context.ts';
+import { type Context, withOptions } from '../../context/context.ts';
 import { finishedWithoutMoves, type TribEvent, warning } from '../../context/events.ts';
 import type { OperationOptions } from '../../context/options.ts';
 import { joinText } from '../../core/advice.ts';
@@ -39,12 +39,10 @@ export function sync(options: SyncOptions & TypedUrls): AsyncGenerator<TribEvent
     const isEndless = (options.until ?? 'stopped') === 'stopped';
     const filledIn = (ends: Ends) => copiedTo(options.toDb, new Checkpoint(options, ends).toReverse);
     const request = { ...sides, scope: await scopeBetween(sides, context, { isEndless, filledIn }) };
-    const { step, predecessor } = await withEnds(request, context, (ends) =>
-      planSync(options, topology, ends, context),
-    );
+    const step = await withEnds(request, context, (ends) => planSync(options, topology, ends, context));
     const moving = { ...defaultMoveOptions, replace: true, keysPerSecond: options.keysPerSecond };
     const plan = plainPlan('sync', topology.seed, [step], moving);
-    yield* runWithResultLast(plan, topology, { ...context, predecessor });
+    yield* runWithResultLast(plan, topology, context);
   });
 }
 
@@ -61,7 +59,11 @@ async function* runWithResultLast(
   };
   try {
     // The checkpoint takes the place of a saved plan.
-    const finished = yield* runPlan(plan, topology, { ...context, emit, savePlan: undefined });
+    const finished = yield* runPlan(
+      plan,
+      topology,
+      withOptions({ ...context, emit }, { savePlan: undefined }),
+    );
     if (result !== undefined) yield result;
     yield finished;
   } catch (error) {

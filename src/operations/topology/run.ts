@@ -119,7 +119,7 @@ export function applyLayout(options: ApplyLayoutOptions): AsyncGenerator<TribEve
     const start = yield* takeUpEarlier(found.cluster ?? apart(found), context);
     if ('type' in start) return void (yield start);
     if (found.cluster !== undefined) return yield* change(found, start, context);
-    yield* make(found, { ...context, zones: layout });
+    yield* make(found, { ...context, options: { ...context.options, zones: layout } });
   });
 }
 
@@ -127,9 +127,9 @@ export function applyLayout(options: ApplyLayoutOptions): AsyncGenerator<TribEve
 async function* change(
   found: Found,
   start: Start,
-  context: Context & ApplyLayoutOptions,
+  context: Context<ApplyLayoutOptions>,
 ): AsyncGenerator<TribEvent, void> {
-  const { layout, prune = false, moveOptions = defaultMoveOptions } = context;
+  const { layout, prune = false, moveOptions = defaultMoveOptions } = context.options;
   let { projected: cluster, earlier } = start;
   const request = { layout, prune, options: moveOptions, isUnderWay: hasMovedPart(start) };
   const newcomers = await Promise.all(
@@ -137,9 +137,9 @@ async function* change(
   );
   let plan = planApplyLayout({ ...found, cluster, newcomers }, request);
   const renewal = planRenewal(plan, cluster);
-  if (renewal !== undefined && context.appliesLater === true) throw cannotSave(renewal);
+  if (renewal !== undefined && context.options.appliesLater === true) throw cannotSave(renewal);
   if (renewal !== undefined) yield renewalNote(renewal);
-  if (renewal !== undefined && context.dryRun !== true) {
+  if (renewal !== undefined && context.options.dryRun !== true) {
     const first = yield* runWithEarlier({ projected: cluster, earlier, plan: renewal }, context);
     if (first.outcome !== 'done') return void (yield first);
     const renewed = await surveyAfresh(context, layout);
@@ -205,21 +205,23 @@ async function* compare(layout: Layout, found: Found, prune = false): AsyncGener
 
 async function* make(
   found: Found,
-  context: CreateContext & CreateFromOptions,
+  context: CreateContext & Context<CreateFromOptions>,
 ): AsyncGenerator<TribEvent, void> {
   const [away] = found.silences;
   if (away !== undefined) {
     const hint =
-      away.failure && isRefused(away.failure) ? hintToWait(away.failure, context) : 'Is the node running?';
+      away.failure && isRefused(away.failure)
+        ? hintToWait(away.failure, context.options)
+        : 'Is the node running?';
     throw new TribError('connect', away.reason, { hint });
   }
   const topology = apart(found);
   yield { type: 'surveyed', topology };
-  const { layout } = context;
-  refuseAnyUsed(topology, wantedBy(context));
+  const { layout } = context.options;
+  refuseAnyUsed(topology, wantedBy(context.options));
   const { holders, replicas } = rolesOf(layout, found);
   const request = requestOf(
-    context,
+    context.options,
     layout.replicas ?? Math.floor(replicas.length / Math.max(1, holders.length)),
   );
   const promotes =

@@ -113,11 +113,14 @@ async function withMeaningOfZero(ends: Ends, context: Context): Promise<Ends> {
 async function withSource(
   ends: Ends,
   findings: Findings,
-  context: Context & VerifyOptions,
+  context: Context<VerifyOptions>,
 ): Promise<ComparedWith> {
-  const { maxLagMs = defaultMaxLagMs, functions = true } = context;
+  const { maxLagMs = defaultMaxLagMs, functions = true } = context.options;
   const reading = new Reading([ends.target, ends.source], ends.scope, context);
-  warnOf([emptyDatabase(context.fromDb, ends.source.realDatabases, 'the source') ?? []].flat(), context);
+  warnOf(
+    [emptyDatabase(context.options.fromDb, ends.source.realDatabases, 'the source') ?? []].flat(),
+    context,
+  );
   findings.hasKeys = ends.source.realDatabases.length + ends.target.realDatabases.length > 0;
   const [from, to] = [ends.source.clocks, ends.target.clocks];
   warnOf(
@@ -173,13 +176,19 @@ async function countEvictions(
 async function withBackup(
   dir: string,
   findings: Findings,
-  context: Context & VerifyOptions,
+  context: Context<VerifyOptions>,
 ): Promise<ComparedWith> {
-  const { partial = false } = context;
+  const { partial = false } = context.options;
   const listing = await listFiles(dir, partial);
-  const choice = new Choice(context);
+  const choice = new Choice(context.options);
   const ends = {
-    target: await openDataSet(context.seeds, context, forReading(context.pool), undefined, context.toDb),
+    target: await openDataSet(
+      context.options.seeds,
+      context,
+      forReading(context.pool),
+      undefined,
+      context.options.toDb,
+    ),
     scope: choice.scope,
   };
   try {
@@ -193,7 +202,7 @@ async function withBackup(
     warnOf([choice.emptyDatabase ?? []].flat(), context);
     warnOf(clockWarnings(ends.target.clocks, 'the target'), context);
     const reading = new Reading([ends.target], ends.scope, context);
-    if (context.functions !== false)
+    if (context.options.functions !== false)
       addLibraries(await reading.retry(() => compareLibraries(librariesIn(files), ends)), findings);
     warnOf(await reading.retry(() => askLeftOut(files, ends.target.shards, ends.target.pool)), context);
     warnOf(await reading.retry(() => uncomparedProtection(ends.target, 'target')), context);

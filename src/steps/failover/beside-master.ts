@@ -33,7 +33,8 @@ export function isBesideMaster({ way, master }: Failover, { plan, restarts }: St
 /** Waits until the replica has what its master has written so far, and returns the time of that. Throws a TribError. */
 export async function refuseStalledReplica(step: Failover, context: StepContext): Promise<number> {
   const { clock, signal } = context;
-  const ofMaster = context.allowDataLoss === true ? undefined : await replicationOf(step.master, context);
+  const ofMaster =
+    context.options.allowDataLoss === true ? undefined : await replicationOf(step.master, context);
   const comparedMs = clock.monotonicMs();
   if (ofMaster?.get('role') !== 'master') return comparedMs;
   const follows = async (): Promise<boolean> => {

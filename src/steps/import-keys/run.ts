@@ -39,7 +39,7 @@ export async function importKeys(step: ImportKeys, context: MoveContext): Promis
   // The source deletes its keys, so all masters must save at the end of the run. That also covers the keys
   // that an earlier run has sent.
   if (!step.copy) context.journal.addEarlierTargets(...masters);
-  const sources = poolOfSource(pool, context);
+  const sources = poolOfSource(pool, context.options);
   try {
     const source = await serverOfPlan(sources, step.source, step.sourceId);
     const planned = databasesOfStep(step);

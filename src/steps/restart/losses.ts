@@ -103,7 +103,7 @@ export async function refuseLoss(
       '--allow-data-loss',
     ),
   });
-  context.emit(warningIfAccepted(context.allowDataLoss, loss));
+  context.emit(warningIfAccepted(context.options.allowDataLoss, loss));
 }
 
 function lastingIn(info: InfoFields): number {

@@ -44,7 +44,7 @@ export class Observer {
   readonly #goals = new Map<string, number | undefined>();
 
   constructor({ id, address }: NodeRef, context: StepContext) {
-    this.limit = limitOf(context.restartTimeoutMs, defaultRestartTimeoutMs);
+    this.limit = limitOf(context.options.restartTimeoutMs, defaultRestartTimeoutMs);
     this.#shutdownMs = allowanceIn(nodeById(context.restarts.topology, id)?.view?.info ?? new Map());
     this.#id = id;
     this.#address = address;
@@ -157,7 +157,7 @@ export async function observing(
   const observer = new Observer(node, context);
   try {
     if (nodeById(observer.topology, node.id) !== undefined) return await work(observer);
-    observer.context.pendingRestarts?.remove(node.id);
+    observer.context.options.pendingRestarts?.remove(node.id);
     observer.warn(`${observer.name} (${node.id.slice(0, 8)}) has left the cluster, so its step is skipped.`);
     return 'already';
   } finally {

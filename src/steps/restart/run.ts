@@ -57,7 +57,7 @@ export function restart(step: Restart, context: StepContext): Promise<Outcome> {
     const copies = await fullCopiesFor(node, observer);
     await order(step, observer);
     if (!(await untilRestarted(step, observer))) {
-      observer.context.pendingRestarts?.remove(node.id);
+      observer.context.options.pendingRestarts?.remove(node.id);
       refuseOtherRestarts(before, observer);
       throw new TribError(
         'failed',
@@ -84,7 +84,7 @@ export function restart(step: Restart, context: StepContext): Promise<Outcome> {
 
 /** A command outlives the trib that started it, and its effect may come after its end. */
 async function untilEarlierOrdersEnd(step: Restart, observer: Observer): Promise<void> {
-  const { pendingRestarts } = observer.context;
+  const { pendingRestarts } = observer.context.options;
   await observer.until(({ nodes }) => {
     for (const node of nodes) {
       const pid = pendingRestarts?.find(node.id)?.pid;
@@ -109,7 +109,7 @@ async function prepare(step: Restart, observer: Observer): Promise<boolean> {
     const { node, topology } = observer;
     refuseRisks(topology, [node], {
       allowDowntime: step.downtime,
-      allowDataLoss: observer.context.allowDataLoss,
+      allowDataLoss: observer.context.options.allowDataLoss,
     });
     if (node.slotCount === 0) return true;
     if (isLoneMaster(topology, node)) {
@@ -144,7 +144,10 @@ async function order({ runId }: Restart, observer: Observer): Promise<void> {
   const overdue = new Error();
   try {
     // A command such as `systemctl restart` ends only when the node has saved and loaded its data.
-    const running = context.restartNode?.({ id: node.id, ...homeAddressOf(node), runId }, timeout.signal);
+    const running = context.options.restartNode?.(
+      { id: node.id, ...homeAddressOf(node), runId },
+      timeout.signal,
+    );
     await observer.beginWait().during(Promise.resolve(running), () => overdue);
   } catch (cause) {
     const hint = say`If ${name} is down now, start it; see ${observer.checkCommand}.`;
@@ -157,7 +160,7 @@ async function order({ runId }: Restart, observer: Observer): Promise<void> {
           hint: orWithFlag(say`${hint} To wait longer, raise --restart-timeout.`, '--restart-timeout'),
         },
       );
-    observer.context.pendingRestarts?.remove(node.id);
+    observer.context.options.pendingRestarts?.remove(node.id);
     throw new TribError('failed', say`The command for ${name} failed: ${textOfError(cause)}`, {
       hint,
       cause,
@@ -213,7 +216,7 @@ async function untilReady(step: Restart, before: Before, observer: Observer): Pr
     'No further node was restarted. Read its log: a replica needs masterauth, and a version that reads the data of its master.',
   );
   const { id, address, view } = observer.node;
-  observer.context.pendingRestarts?.remove(id);
+  observer.context.options.pendingRestarts?.remove(id);
   if (view !== undefined)
     observer.context.emit({
       type: 'node-restarted',

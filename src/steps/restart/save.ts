@@ -44,5 +44,5 @@ export async function save(observer: Observer): Promise<void> {
       '--allow-data-loss',
     ),
   });
-  context.emit(warningIfAccepted(context.allowDataLoss, error));
+  context.emit(warningIfAccepted(context.options.allowDataLoss, error));
 }

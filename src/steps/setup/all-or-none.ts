@@ -99,7 +99,7 @@ export async function saveAll(saves: readonly Save[], context: Context): Promise
   });
 }
 
-async function send(node: Peer, commands: readonly Command[], { pool, secretValue }: Context) {
+async function send(node: Peer, commands: readonly Command[], { pool, options: { secretValue } }: Context) {
   try {
     const replies = await pool.at(node).pipeline(commands, { repeatable: true });
     const error = replies.find((reply) => reply instanceof ReplyError);

@@ -48,7 +48,7 @@ export function changesOf(
   names: readonly string[],
   source: Setup,
   target: Setup,
-  { credentials }: Context,
+  { options: { credentials } }: Context,
 ): Change[] {
   const commandFor = (name: string, rules: Rules | undefined): Command =>
     rules === undefined

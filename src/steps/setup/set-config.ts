@@ -15,7 +15,7 @@ import { askSetup, partsForSetting, passwordRule } from '../../survey/setups.ts'
 import { type Change, changeAllOrNone, type Save, saveAll, undoAll } from './all-or-none.ts';
 
 export async function setConfig(step: SetConfig, context: Context): Promise<'done'> {
-  const { name, targets, value = context.secretValue } = step;
+  const { name, targets, value = context.options.secretValue } = step;
   if (value === undefined)
     throw new TribError('usage', `The plan does not contain ${name}; pass it as secretValue.`);
   const setups = await Promise.all(

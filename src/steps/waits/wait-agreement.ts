@@ -105,7 +105,7 @@ function watchOutage({ plan, pool, clock }: StepContext): (nodes: readonly NodeR
  */
 async function queryRelevant(
   all: readonly NodeRef[],
-  { pool, plan }: StepContext,
+  { pool, plan, learned }: StepContext,
 ): Promise<{ readonly nodes: NodeRef[]; readonly views: NodeView[] | string }> {
   const parser = new NodesParser();
   const asked = all.map((node) => ({ node, view: askNode(pool, node, { parser, waitMs: 0 }) }));
@@ -119,7 +119,7 @@ async function queryRelevant(
     if (line?.slots.length !== 0) return true;
     if (line.flags.includes('fail')) return false;
     // A former target learns nothing about the slots that it still imports, until its shard is reunited.
-    if (!pool.directory.replaced.has(node.id)) return true;
+    if (!learned.replaced.has(node.id)) return true;
     return view.then(({ lines }) => ownLineOf(lines)?.importing.length === 0, ifFailed(true));
   });
   const views = await Promise.all(counting.map(({ view }) => view)).catch(reasonToWait);

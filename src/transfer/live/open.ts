@@ -1,7 +1,7 @@
 /** Opens the DataSet of a cluster, of a single server, or behind Sentinels, and makes its first survey. */
 
 import type { Peer } from '../../client/peer.ts';
-import { ClientPool } from '../../client/pool.ts';
+import type { ClientPool } from '../../client/pool.ts';
 import type { Context } from '../../context/context.ts';
 import type { Address } from '../../protocol/text/addresses.ts';
 import { OnlyBalancer } from '../../survey/addresses.ts';
@@ -15,8 +15,8 @@ import type { Layout } from './shard.ts';
  * The settings for a data set that is only read. Reading every key would otherwise erase what a cache knows about their
  * use.
  */
-export function forReading({ options, clock, directory }: ClientPool): ClientPool {
-  return new ClientPool({ ...options, noTouch: true }, clock, directory);
+export function forReading(pool: ClientPool): ClientPool {
+  return pool.with({ noTouch: true });
 }
 
 /** Connects with the settings of `like`, and waits for a failover in progress. The caller closes it. Throws a TribError. */
@@ -60,6 +60,6 @@ export function openClusterOf(nodes: readonly Peer[], context: Context): Promise
   return surveyed(data, (nodes[0] as Peer).address, context);
 }
 
-function poolLike({ options, clock, directory }: ClientPool): ClientPool {
-  return new ClientPool({ ...options, retryTimeoutMs: 0 }, clock, directory);
+function poolLike(pool: ClientPool): ClientPool {
+  return pool.with({ retryTimeoutMs: 0 });
 }

@@ -76,7 +76,10 @@ describe('The other owners of the files of node 1', () => {
         address: await addressOf(at + 1, settings[at]),
       })),
     );
-    const owners = await askOwners({ pool: testPool() }, nodes[0] as ClusterNode, { ...cluster, nodes });
+    const owners = await askOwners({ pool: testPool(), options: {} }, nodes[0] as ClusterNode, {
+      ...cluster,
+      nodes,
+    });
     const numberOf = ({ id }: { id: string }): number => Number.parseInt(id, 10);
     return {
       ofRdb: owners.known('RDB file').map(({ node }) => numberOf(node)),

@@ -6,6 +6,7 @@ import { ClientPool } from '../../../src/client/pool.ts';
 import { CrashWatch } from '../../../src/context/guards/crash-watch.ts';
 import { Guards } from '../../../src/context/guards/guards.ts';
 import { Job } from '../../../src/context/jobs/job.ts';
+import { Learned } from '../../../src/context/learned.ts';
 import { Observer } from '../../../src/context/observer.ts';
 import { systemClock } from '../../../src/core/clock.ts';
 import { seededRandom } from '../../../src/core/random.ts';
@@ -33,6 +34,9 @@ export function stepContext(pool: ClientPool, given: Partial<MoveContext> = {}):
   const observer = new Observer(pool);
   onTestFinished(() => observer.close());
   return {
+    options: {},
+    learned: new Learned(),
+    pace: undefined,
     pool,
     clock: pool.clock,
     emit: () => {},

@@ -1,6 +1,8 @@
 /** What trib reads from the shard of a target that has failed, before it gives a verdict. */
+
 import { describe, expect, it } from 'vitest';
 import { Waiting } from '../../../src/client/waiting.ts';
+import { Learned } from '../../../src/context/learned.ts';
 import { systemClock } from '../../../src/core/clock.ts';
 import { Recount } from '../../../src/engine/account/recount.ts';
 import { EndChanged, prepareEnds } from '../../../src/move/ends.ts';
@@ -139,7 +141,8 @@ it('Keys are counted on the successor of a target without slots that is still a 
   await heir.call('CLUSTER', 'SETSLOT', 100, 'NODE', heir.id);
   await world().sleep(cluster.nodeTimeoutMs);
   expect([target.role, heir.role]).toEqual(['master', 'master']);
-  pool.directory.replaced.add(target.id);
-  const recount = new Recount({ plan, topology } as Facts, pool);
+  const learned = new Learned();
+  learned.replaced.add(target.id);
+  const recount = new Recount({ plan, topology } as Facts, pool, learned);
   expect(await recount.masterOf(refTo(target))).toMatchObject({ id: heir.id });
 });

@@ -39,17 +39,18 @@ export interface HottestOptions extends SeededOptions {
   readonly node?: string | undefined;
 }
 
-type Running = Context & HottestOptions & { readonly hottest: number };
+type Running = Context<HottestOptions & { readonly hottest: number }>;
 
 const defaultMeasureMs = 3000;
 const monitorCost = 'MONITOR can cost a saturated master more than half of its throughput while it runs.';
 
 /** Also returns a warning for each master that was not measured. Throws a TribError. */
 export async function findHottest(context: Running): Promise<{ report: KeyReport; warnings: TribEvent[] }> {
-  const { pool, seeds, node, hottest, measureMs = defaultMeasureMs } = context;
+  const { pool } = context;
+  const { seeds, node, hottest, measureMs = defaultMeasureMs } = context.options;
   const topology = await surveyMembers(pool, seeds);
-  const masters = node === undefined ? slotHolders(topology) : [await masterNamed(pool, topology, node)];
-  const { method, able, unavailable, obstacle }: Choice = context.monitor
+  const masters = node === undefined ? slotHolders(topology) : [await masterNamed(context, topology, node)];
+  const { method, able, unavailable, obstacle }: Choice = context.options.monitor
     ? { method: 'monitor', able: masters, unavailable: [] }
     : await chooseMethod(pool, masters);
   const readLarge = await watchLargeCommands(method === 'hotkeys' ? [] : masters, measureMs, context);
@@ -106,7 +107,8 @@ const measures: Record<
   (masters: readonly ClusterNode[], context: Running) => Promise<Answers<Found[]>>
 > = {
   hotkeys(masters, context) {
-    const { hottest, measureMs = defaultMeasureMs, emit } = context;
+    const { emit } = context;
+    const { hottest, measureMs = defaultMeasureMs } = context.options;
     emit(note(`Measuring with HOTKEYS for ${formatDuration(measureMs)}.`));
     return atOnce(masters, context, (client) => measureHotkeys(client, hottest, measureMs, context));
   },
@@ -117,7 +119,8 @@ const measures: Record<
   },
 
   async monitor(masters, context) {
-    const { pool, hottest, measureMs = defaultMeasureMs, emit } = context;
+    const { pool, emit } = context;
+    const { hottest, measureMs = defaultMeasureMs } = context.options;
     const positions = await askKeyPositions(pool, masters);
     if (positions.size === 0)
       throw new TribError(
@@ -146,7 +149,7 @@ const measures: Record<
     context.emit(
       note('Reading the LFU counter of every key. It grows with the logarithm of recent use, up to 255.'),
     );
-    const data = await openDataSet(context.seeds, context, forReading(context.pool));
+    const data = await openDataSet(context.options.seeds, context, forReading(context.pool));
     try {
       const scan = new KeyScan(data, { filter: {}, inSlots: masters.flatMap(({ slots }) => slots) }, context);
       let found: Found[] = [];
@@ -162,7 +165,7 @@ const measures: Record<
             ? { ...name, heat, master: formatAddress(answer.moment.address) }
             : [];
         });
-        found = hottestOf([...found, ...more], context.hottest);
+        found = hottestOf([...found, ...more], context.options.hottest);
       }
       return { answers: [found], unavailable: [] };
     } finally {
