@@ -1,7 +1,7 @@
 /** Limits what a screen shows of the messages about many files. Pure. */
 
 import { joinText, type Text } from '../core/advice.ts';
-import { keyLines } from '../transfer/keys-differ.ts';
+import { keyLines } from '../core/key-lines.ts';
 
 const maxInFull = 8;
 

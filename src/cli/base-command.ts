@@ -2,10 +2,10 @@
 
 import { Command } from '@oclif/core/command';
 import type { Input } from '@oclif/core/interfaces';
-import type { TribEvent } from '../context/events.ts';
 import type { OperationOptions } from '../context/options.ts';
 import { systemClock } from '../core/clock.ts';
 import { hideSecrets } from '../core/secrets.ts';
+import type { TribEvent } from '../events/events.ts';
 import type { Sides } from './access/advised-access.ts';
 import {
   type Access,

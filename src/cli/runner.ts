@@ -5,8 +5,6 @@
 
 import type { Connection } from '../client/connection.ts';
 import type { Topology } from '../cluster/model/topology.ts';
-import { type Finished, note, type TribEvent, unchanged, warning } from '../context/events.ts';
-import { JobProgress } from '../context/jobs/job-progress.ts';
 import type { SeededOptions } from '../context/options.ts';
 import { adviceKey, ownLines, paragraphsOf, type Text } from '../core/advice.ts';
 import { systemClock } from '../core/clock.ts';
@@ -15,6 +13,8 @@ import { remediesFor } from '../core/render.ts';
 import { outsiderWarnings } from '../engine/listed-outsiders.ts';
 import type { RunOutcome } from '../engine/outcome/outcome.ts';
 import type { WaitForNodesOptions } from '../engine/wait-for-nodes.ts';
+import { type Finished, note, type TribEvent, unchanged, warning } from '../events/events.ts';
+import { JobProgress } from '../jobs/job-progress.ts';
 import type { LossListener } from '../move/journal/losses.ts';
 import { operationTraits } from '../plan/operation-traits.ts';
 import type { MoveOptions, Plan, Step } from '../plan/plan.ts';
@@ -44,9 +44,9 @@ import { PaceKeys } from './process/pace-keys.ts';
 import { tolerateLostOutput } from './process/standard-streams.ts';
 import { Asker } from './questions/ask.ts';
 import { wordsOfCopies } from './questions/copy-setup.ts';
-import { EarlierRuns } from './runs/earlier-runs.ts';
 import { KeptPace, type PacedLimits } from './runs/kept-pace.ts';
 import { type Words as RequestWords, SavedPlans, type Unfinished } from './runs/saved-plans.ts';
+import { EarlierRuns } from './runs/unfinished-plans.ts';
 import { type Session, writeCluster } from './session.ts';
 import { HumanNotes } from './views/human-notes.ts';
 import type { Output, View } from './views/output.ts';

@@ -101,7 +101,7 @@ export class NodeClient {
     this.allowance = capacity.allowance;
     this.occupancy = capacity.occupancy;
     this.directory = relations.directory ?? first?.directory ?? new Directory();
-    this.#gateway = relations.gateway ?? (first && first.#gateway);
+    this.#gateway = relations.gateway ?? (first === undefined ? undefined : first.#gateway);
     this.#liveness = this.directory.livenessAt(address);
     this.#proof = proof;
     this.#link = link;

@@ -23,7 +23,7 @@ export class Learned {
   readonly countedTargets = new Map<string, { readonly runId: string; readonly keys: number }>();
   /**
    * The IDs of the nodes that have moved since the earlier run of a repeated command, by their former addresses.
-   * Writer: engine/requests/take-up.ts.
+   * Writer: engine/requests/resume-earlier.ts.
    */
   readonly formerHolders = new Map<string, string>();
   /** The monotonic time at which the keys that the plan deletes were counted. Writer: operations/delete-keys/run.ts. */

@@ -8,6 +8,8 @@ import type { Peer } from '../client/peer.ts';
 import { peerOfLine } from '../client/peer.ts';
 import type { ClientPool } from '../client/pool.ts';
 import type { Timer } from '../core/real-time.ts';
+import type { TribEvent } from '../events/events.ts';
+import { note } from '../events/events.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
 import type { InfoFields } from '../protocol/text/info.ts';
 import { parseInfo } from '../protocol/text/info.ts';
@@ -16,8 +18,6 @@ import { migrationLists } from '../protocol/text/server-replies.ts';
 import type { SlotMigration } from '../protocol/text/slot-migrations.ts';
 import { parseMigrations } from '../protocol/text/slot-migrations.ts';
 import { fetchNodes } from '../survey/cluster-nodes.ts';
-import type { TribEvent } from './events.ts';
-import { note } from './events.ts';
 
 /** A node that hangs counts as unreachable. */
 const viewWithinMs = 1000;

@@ -104,3 +104,13 @@ export function savedSelectionFields() {
     toDb: v.optional(integer()),
   };
 }
+
+export type Databases = number | 'all';
+
+export function sourceDbOf({ onlyDb0, fromDb }: Selection): Databases {
+  return onlyDb0 ? 0 : (fromDb ?? 'all');
+}
+
+export function targetDbOf(selection: Selection): Databases {
+  return sourceDbOf(selection) === 'all' ? 'all' : (selection.toDb ?? 0);
+}

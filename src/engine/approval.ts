@@ -1,8 +1,8 @@
 /** Lets a program decline an operation that has no steps, such as `call`. */
 
 import type { Topology } from '../cluster/model/topology.ts';
-import type { Finished } from '../context/events.ts';
 import type { OperationOptions } from '../context/options.ts';
+import type { Finished } from '../events/events.ts';
 import { type PlainPlan, plainPlan } from '../plan/plan.ts';
 
 /** `approve` gets a plan without steps. The topology has no nodes if the servers are no cluster, or were not surveyed. */

@@ -6,13 +6,13 @@
 
 import { nodeById, type Topology } from '../cluster/model/topology.ts';
 import type { Context } from '../context/context.ts';
-import { type Finished, type TribEvent, warning } from '../context/events.ts';
-import { Guards } from '../context/guards/guards.ts';
-import type { Original } from '../context/guards/stops.ts';
-import { Lock } from '../context/jobs/lock.ts';
 import type { OperationOptions } from '../context/options.ts';
 import { RulesInTransit } from '../context/rules-in-transit.ts';
 import { sumOf } from '../core/collections.ts';
+import { type Finished, type TribEvent, warning } from '../events/events.ts';
+import { Guards } from '../guards/guards.ts';
+import type { Original } from '../guards/stops.ts';
+import { Lock } from '../jobs/lock.ts';
 import type { MoveContext } from '../move/context.ts';
 import { inventoriesOf } from '../move/journal/inventories.ts';
 import type { Journal } from '../move/journal/journal.ts';
@@ -20,7 +20,7 @@ import { type LossListener, reportedLosses } from '../move/journal/losses.ts';
 import { beginJournal } from '../move/journal/open.ts';
 import { CopyBudget } from '../move/migrate/copy-budget.ts';
 import { leftoverWarnings } from '../move/migrate/leftovers.ts';
-import { type EarlierRuns, type Inherited, inheritJournal } from '../move/recovery/earlier-runs.ts';
+import { type EarlierRuns, type Inherited, inheritJournal } from '../move/recovery/left-journals.ts';
 import { reviewElections } from '../move/recovery/review.ts';
 import { UnsavedMasters } from '../move/recovery/unsaved-masters.ts';
 import { operationTraits } from '../plan/operation-traits.ts';

@@ -5,9 +5,9 @@
 
 import { ifFailed } from '../client/command.ts';
 import { uninterruptible } from '../context/context.ts';
-import { note } from '../context/events.ts';
 import { advice, say } from '../core/advice.ts';
 import { TribError } from '../core/errors.ts';
+import { note } from '../events/events.ts';
 import { leaveHandOvers } from '../move/atomic/hand-overs.ts';
 import type { MoveContext } from '../move/context.ts';
 import { markLeftAlone } from '../move/journal/inventories.ts';

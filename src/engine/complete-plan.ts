@@ -5,7 +5,7 @@ import type { ClientPool } from '../client/pool.ts';
 import { nodeById, type Topology } from '../cluster/model/topology.ts';
 import type { Context } from '../context/context.ts';
 import { filterAsync } from '../core/collections.ts';
-import type { EarlierRuns } from '../move/recovery/earlier-runs.ts';
+import type { EarlierRuns } from '../move/recovery/left-journals.ts';
 import { withPredecessors } from '../move/recovery/plan-shards.ts';
 import { withTemporarySettings } from '../plan/earlier/settings.ts';
 import { emptiedShards, hasLoneReceiver, misledFollowers, newFollowers } from '../plan/hold-followers.ts';

@@ -1,8 +1,8 @@
 /** Names the addresses that the operator has listed, and that a command leaves out because they are no members. Pure. */
 import { isAlone } from '../cluster/model/node-state.ts';
 import { type ClusterNode, nameOfNode, type Topology } from '../cluster/model/topology.ts';
-import { type TribEvent, warning } from '../context/events.ts';
 import { TribError } from '../core/errors.ts';
+import { type TribEvent, warning } from '../events/events.ts';
 import { formatAddress, sameAddress } from '../protocol/text/addresses.ts';
 
 function listedOutsiders({ outsiders = [], listed = [] }: Topology): ClusterNode[] {

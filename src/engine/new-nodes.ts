@@ -14,7 +14,7 @@ import { describeStep } from '../plan/steps/kinds.ts';
 import { idsOf, refTo } from '../plan/steps/step-kind.ts';
 import type { Facts, NewcomerFacts } from '../preflight/facts.ts';
 import type { Inspector } from '../preflight/inspector.ts';
-import { setupFor, setupSteps } from '../preflight/newcomers.ts';
+import { setupFor, setupSteps } from '../preflight/joining-nodes.ts';
 import { runIdOf } from '../protocol/text/history.ts';
 import { visibleLibrariesOf } from '../survey/libraries.ts';
 

@@ -13,13 +13,13 @@ import {
 } from '../cluster/model/topology.ts';
 import { isLocked } from '../cluster/settings/write-lock.ts';
 import type { Context } from '../context/context.ts';
-import { describeRepeatedCopy } from '../context/data-wait/repeated-copy.ts';
-import { DataWait, joinLimit } from '../context/data-wait/wait.ts';
-import type { Worker } from '../context/data-wait/workers.ts';
-import { note, warning } from '../context/events.ts';
 import { advice, say } from '../core/advice.ts';
 import { filterAsync } from '../core/collections.ts';
 import { Interrupted, TribError } from '../core/errors.ts';
+import { describeRepeatedCopy } from '../data-wait/repeated-copy.ts';
+import { DataWait, joinLimit } from '../data-wait/wait.ts';
+import type { Worker } from '../data-wait/workers.ts';
+import { note, warning } from '../events/events.ts';
 import { operationTraits } from '../plan/operation-traits.ts';
 import { type Facts, isWritten, serversOf } from '../preflight/facts.ts';
 import { type InfoFields, infoNumber } from '../protocol/text/info.ts';

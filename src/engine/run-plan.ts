@@ -5,11 +5,11 @@
 
 import { answeringNodes, type Topology } from '../cluster/model/topology.ts';
 import { withOptions } from '../context/context.ts';
-import type { Finished, TribEvent } from '../context/events.ts';
-import { Lock } from '../context/jobs/lock.ts';
-import { refuseBesideJobs, refuseBesideSync } from '../context/jobs/refuse-beside-jobs.ts';
 import { sumOf } from '../core/collections.ts';
-import { refuseBesideUnfinished } from '../move/recovery/earlier-runs.ts';
+import type { Finished, TribEvent } from '../events/events.ts';
+import { Lock } from '../jobs/lock.ts';
+import { refuseBesideJobs, refuseBesideSync } from '../jobs/refuse-beside-jobs.ts';
+import { refuseBesideUnfinished } from '../move/recovery/left-journals.ts';
 import { unansweredWarnings } from '../move/recovery/unanswered.ts';
 import { earlierSaves } from '../move/recovery/unsaved-masters.ts';
 import type { Plan } from '../plan/plan.ts';

@@ -7,9 +7,9 @@ import { describeState, loadingMasters } from '../cluster/model/node-state.ts';
 import { stillPassing } from '../cluster/model/readiness.ts';
 import { nameOfNode, type Topology } from '../cluster/model/topology.ts';
 import type { Context } from '../context/context.ts';
-import { DataWait, joinLimit } from '../context/data-wait/wait.ts';
-import { type Worker, workersIn } from '../context/data-wait/workers.ts';
 import { type Attempt, growing } from '../core/poll.ts';
+import { DataWait, joinLimit } from '../data-wait/wait.ts';
+import { type Worker, workersIn } from '../data-wait/workers.ts';
 import type { Address } from '../protocol/text/addresses.ts';
 import { type SurveyOptions, survey } from '../survey/survey.ts';
 

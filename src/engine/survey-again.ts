@@ -12,11 +12,11 @@ import {
   type Silence,
   type Topology,
 } from '../cluster/model/topology.ts';
-import { note, type TribEvent } from '../context/events.ts';
-import { Conflict } from '../context/jobs/conflict.ts';
 import { advice, joinText, say, type Text } from '../core/advice.ts';
 import { counted } from '../core/counted.ts';
 import { TribError } from '../core/errors.ts';
+import { note, type TribEvent } from '../events/events.ts';
+import { Conflict } from '../jobs/conflict.ts';
 import { inventoriesOf } from '../move/journal/inventories.ts';
 import { changesBetween, whyNotAsApproved } from '../plan/changes.ts';
 import { withMissedClaims } from '../plan/missed-claims.ts';

@@ -3,10 +3,10 @@
 import { findProblems } from '../cluster/findings/health.ts';
 import type { Topology } from '../cluster/model/topology.ts';
 import type { Context } from '../context/context.ts';
-import type { TribEvent } from '../context/events.ts';
 import type { TargetOptions } from '../context/options.ts';
 import { asAlternative, describeRemedy, say, withFlag } from '../core/advice.ts';
 import { TribError } from '../core/errors.ts';
+import type { TribEvent } from '../events/events.ts';
 import { NotClustered } from '../survey/outage.ts';
 import { surveySettled } from './settle.ts';
 

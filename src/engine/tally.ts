@@ -1,8 +1,8 @@
 /** Sums up the events of a running plan. */
 
-import type { Finished, TribEvent } from '../context/events.ts';
 import type { Clock } from '../core/clock.ts';
 import { sumOf } from '../core/collections.ts';
+import type { Finished, TribEvent } from '../events/events.ts';
 import type { Plan } from '../plan/plan.ts';
 import { slotsOfPlan } from '../plan/slots-of-plan.ts';
 import { SlotSet } from '../protocol/slots/slot-set.ts';

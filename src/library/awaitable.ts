@@ -1,7 +1,7 @@
 /** Makes the events of an operation awaitable. Nothing starts, and no promise exists, until a program awaits or reads them. */
 
-import type { ShownEvent } from '../context/shown-events.ts';
 import { TribError } from '../core/errors.ts';
+import type { ShownEvent } from '../events/shown-events.ts';
 
 /** An operation that starts when you await it for its result, or read its events with `for await`. */
 export interface Operation<Result> extends AsyncGenerator<ShownEvent, void>, Promise<Result> {}

@@ -1,7 +1,7 @@
 /** Says which events of each operation make up the result that a program awaits. Pure. */
 
 import type { Topology } from '../cluster/model/topology.ts';
-import type { ShownEvent } from '../context/shown-events.ts';
+import type { ShownEvent } from '../events/shown-events.ts';
 import type { Plan } from '../plan/plan.ts';
 import type { Group } from '../sentinel/group.ts';
 

@@ -1,8 +1,8 @@
 /** The operations as the library offers them. */
 
-import type { TribEvent } from '../context/events.ts';
 import type { SeededOptions } from '../context/options.ts';
 import { membersOf } from '../engine/with-context.ts';
+import type { TribEvent } from '../events/events.ts';
 import { aclDiff as runAclDiff, aclSync as runAclSync } from '../operations/acl/run.ts';
 import { type AddNodeOptions, addNode as runAddNode } from '../operations/add-node/run.ts';
 import { refuseOtherDatabase } from '../operations/apply/other-database.ts';

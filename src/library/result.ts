@@ -2,13 +2,13 @@
 
 import type { Topology } from '../cluster/model/topology.ts';
 import { seedsOf } from '../cluster/remedies/remedy.ts';
-import type { Finished, TribEvent } from '../context/events.ts';
-import { type ShownEvent, shownEvent } from '../context/shown-events.ts';
 import { joinText } from '../core/advice.ts';
 import { counted } from '../core/counted.ts';
 import { TribError } from '../core/errors.ts';
 import { RunOutcome } from '../engine/outcome/outcome.ts';
 import { reasonOfShortfall, wordsOfShortfall } from '../engine/outcome/shortfall.ts';
+import type { Finished, TribEvent } from '../events/events.ts';
+import { type ShownEvent, shownEvent } from '../events/shown-events.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
 import type { Findings } from './findings.ts';
 import { withOptionHints } from './option-hints.ts';

@@ -1,12 +1,12 @@
 /** Wraps an operation for the library: with checked options, the names of flags, and seeds as on the command line. */
 
 import { tlsSettings } from '../client/tls.ts';
-import type { TribEvent } from '../context/events.ts';
 import type { OperationOptions, SeededOptions } from '../context/options.ts';
-import type { ShownEvent } from '../context/shown-events.ts';
 import { hideSecrets } from '../core/secrets.ts';
 import type { Selection } from '../core/selection.ts';
 import { membersOf } from '../engine/with-context.ts';
+import type { TribEvent } from '../events/events.ts';
+import type { ShownEvent } from '../events/shown-events.ts';
 import { type Address, chosenDatabase, type Endpoint, parseEndpoints } from '../protocol/text/addresses.ts';
 import { targetDatabase } from '../transfer/live/slash-zero.ts';
 import { awaitable, type Operation } from './awaitable.ts';

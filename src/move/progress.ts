@@ -1,6 +1,6 @@
 /** Follows one move across its attempts, and reports the slots that change their owner while no attempt is watching. */
 
-import type { TribEvent } from '../context/events.ts';
+import type { TribEvent } from '../events/events.ts';
 import type { MoveSlots } from '../plan/steps/move-slots.ts';
 import { SlotSet } from '../protocol/slots/slot-set.ts';
 import { ownLineOf } from '../protocol/text/nodes.ts';

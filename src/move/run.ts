@@ -5,8 +5,8 @@
 
 import { ConnectionLost, ifExpected } from '../client/command.ts';
 import { type Outcome, uninterruptible } from '../context/context.ts';
-import { KeysDropped } from '../context/guards/stops.ts';
 import { TribError } from '../core/errors.ts';
+import { KeysDropped } from '../guards/stops.ts';
 import type { Shard } from '../plan/plan.ts';
 import type { MoveSlots } from '../plan/steps/move-slots.ts';
 import { nameOfRef } from '../plan/steps/step-kind.ts';
@@ -29,7 +29,7 @@ import { MoveProgress } from './progress.ts';
 import type { SlotState } from './protocol.ts';
 import { recover, untilFormerTargetFollows } from './recovery/recover.ts';
 import { reviewMaster, reviewMigrations } from './recovery/review.ts';
-import { endVainHandOverAtOnce } from './releases/vain-hand-over.ts';
+import { endVainHandOverAtOnce } from './releases/failed-hand-over.ts';
 import { MoveStopped, refuseToEmptyAfterLoss, stopMove } from './stop.ts';
 import { untilTargetServes } from './target-waits.ts';
 

@@ -1,10 +1,10 @@
 /** Cleans up after a move that cannot go on, although both its ends are still masters. */
 
 import { ifFailed, ReplyError } from '../client/command.ts';
-import { ReplicasBehind } from '../context/guards/stops.ts';
-import { closeAbandoned } from '../context/jobs/late-commands.ts';
 import { advice, asAlternative, asState, say } from '../core/advice.ts';
 import { TribError } from '../core/errors.ts';
+import { ReplicasBehind } from '../guards/stops.ts';
+import { closeAbandoned } from '../jobs/late-commands.ts';
 import type { MoveSlots } from '../plan/plan.ts';
 import { stepsOf } from '../plan/steps/kinds.ts';
 import { formatRanges, rangesOf, SlotSet } from '../protocol/slots/slot-set.ts';

@@ -12,7 +12,7 @@ import { runIdOf } from '../protocol/text/history.ts';
 import { canRewrite } from '../protocol/text/server-bugs.ts';
 import { brandedVersion } from '../protocol/text/server-replies.ts';
 import { type Facts, type Flow, hasSource, type Server, type WithSource } from './facts.ts';
-import { differencesOf, lockedOutUsers } from './newcomers.ts';
+import { differencesOf, lockedOutUsers } from './joining-nodes.ts';
 import { forEach, migrateOr, type Rule, refused, refusedUnless, unchecked, warning } from './rule.ts';
 
 /** Replicas get their functions from their master, and a restore loads those of its files. */

@@ -25,7 +25,7 @@ import { askSettings } from '../survey/ask-settings.ts';
 import { askRewrite, type RewriteRisk, sideEffectsOf } from '../survey/rewrite-risk.ts';
 import { isHandOver, lockedOutByMove } from './applications.ts';
 import type { Flow, NewcomerFacts, SetupFacts } from './facts.ts';
-import { differencesOf, setupFor } from './newcomers.ts';
+import { differencesOf, setupFor } from './joining-nodes.ts';
 
 /** Undefined for other plans. Throws a TribError. */
 export async function askSetupFacts(

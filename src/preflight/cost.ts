@@ -3,9 +3,9 @@
 import { countSlots } from '../cluster/model/topology.ts';
 import { memoryOf } from '../cluster/settings/memory.ts';
 import type { Context } from '../context/context.ts';
-import { note, type TribEvent } from '../context/events.ts';
 import { minBy, sumOf } from '../core/collections.ts';
 import { roughly } from '../core/duration.ts';
+import { note, type TribEvent } from '../events/events.ts';
 import { harmlessSlots } from '../move/migrate/open-limits.ts';
 import type { Cost } from '../plan/reports.ts';
 import type { Way } from '../plan/steps/step-kind.ts';

@@ -11,7 +11,7 @@ import { operationTraits } from '../plan/operation-traits.ts';
 import type { PreflightResult } from '../plan/reports.ts';
 import { hasAppendOnlyFile } from '../protocol/text/info.ts';
 import type { Facts, Flow } from './facts.ts';
-import { setupFor } from './newcomers.ts';
+import { setupFor } from './joining-nodes.ts';
 import { isCache, isRepair } from './protection.ts';
 import { type Rule, refusedUnless } from './rule.ts';
 

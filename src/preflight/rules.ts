@@ -1,8 +1,8 @@
 /** Lists the rules that every plan must pass before its first change, and applies them. Pure. */
 
-import type { TribEvent } from '../context/events.ts';
 import { adviceKey, asState, distinctAdvice, joinText } from '../core/advice.ts';
 import { TribError } from '../core/errors.ts';
+import type { TribEvent } from '../events/events.ts';
 import type { PreflightResult } from '../plan/reports.ts';
 import { functionsRule, usersRule } from './applications.ts';
 import { bestCopyRule } from './best-copy.ts';
@@ -16,12 +16,12 @@ import { dataFilesRule } from './data-files.ts';
 import { durabilityRule } from './durability.ts';
 import type { Facts } from './facts.ts';
 import { indexesRule } from './indexes.ts';
+import { setupRule } from './joining-nodes.ts';
 import { largeSlotsRule } from './large-slots.ts';
 import { leftoverKeysRule } from './leftover-keys.ts';
 import { loginsRule } from './logins.ts';
 import { misplacedKeysRule } from './misplaced-keys.ts';
 import { replicaModulesRule, unknownModulesRule } from './modules.ts';
-import { setupRule } from './newcomers.ts';
 import { pathsRule } from './paths.ts';
 import { persistenceRule } from './persistence.ts';
 import { promotionRule } from './promotion.ts';

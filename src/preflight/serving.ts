@@ -22,7 +22,7 @@ import {
   versionOf,
 } from '../protocol/text/server-replies.ts';
 import { type Facts, type Flow, isWritten, type Route, type Server } from './facts.ts';
-import { setupFor } from './newcomers.ts';
+import { setupFor } from './joining-nodes.ts';
 import { forEach, note, type Rule, refused, unchecked, warning, withReason } from './rule.ts';
 
 export const writesRule: Rule = {

@@ -6,13 +6,13 @@
 import { ReplyError } from '../client/command.ts';
 import { lineIn, type NodeView } from '../cluster/model/topology.ts';
 import { type Outcome, type StepContext, waitFor } from '../context/context.ts';
-import { introduce } from '../context/meets.ts';
 import { filterAsync } from '../core/collections.ts';
 import { TribError } from '../core/errors.ts';
 import type { MoveContext } from '../move/context.ts';
 import { type NodeRef, nameOfRef } from '../plan/plan.ts';
 import type { ActivateMasters, Activation } from '../plan/steps/activate-masters.ts';
 import { isUnknownNode } from '../protocol/text/server-replies.ts';
+import { introduce } from '../routines/meets.ts';
 import { askNode, tryAskNodes } from '../survey/ask-node.ts';
 import { isServing } from './failover/promote.ts';
 import { failover } from './failover/run.ts';

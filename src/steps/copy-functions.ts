@@ -5,9 +5,9 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import type { Outcome, StepContext } from '../context/context.ts';
-import { warning } from '../context/events.ts';
 import { advice, say } from '../core/advice.ts';
 import { TribError } from '../core/errors.ts';
+import { warning } from '../events/events.ts';
 import type { CopyFunctions, CopyLibraries } from '../plan/steps/copy-functions.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
 import { serverOfPlan } from '../survey/addresses.ts';

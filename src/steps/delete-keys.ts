@@ -1,11 +1,11 @@
 /** Deletes the keys that pass a filter with UNLINK, wherever their slots are. Running it again deletes the rest. */
 
 import type { Outcome, StepContext } from '../context/context.ts';
-import { keyProgress, warning } from '../context/events.ts';
-import { Conflict } from '../context/jobs/conflict.ts';
 import { allEnded } from '../core/all-ended.ts';
 import { counted } from '../core/counted.ts';
 import { unavoidable } from '../core/unavoidable.ts';
+import { keyProgress, warning } from '../events/events.ts';
+import { Conflict } from '../jobs/conflict.ts';
 import { type DeleteKeys, maxDeleted } from '../plan/steps/delete-keys.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
 import type { DataSet } from '../transfer/live/data-set.ts';

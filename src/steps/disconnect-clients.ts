@@ -3,7 +3,7 @@
 import { type Command, ifFailed, type Reply, ReplyError } from '../client/command.ts';
 import type { NodeClient } from '../client/node-client.ts';
 import type { Context } from '../context/context.ts';
-import { note } from '../context/events.ts';
+import { note } from '../events/events.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
 
 export const killCommands: readonly Command[] = ['normal', 'pubsub'].map((type) => [

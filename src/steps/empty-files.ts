@@ -9,15 +9,15 @@ import { type FileKind, fileKinds } from '../cluster/checks/data-files.ts';
 import { listNodes } from '../cluster/findings/finding.ts';
 import { redisCli } from '../cluster/remedies/remedy.ts';
 import { type StepContext, uninterruptible } from '../context/context.ts';
-import { DataWait, joinLimit } from '../context/data-wait/wait.ts';
-import { note, warning } from '../context/events.ts';
-import { askOtherOwners } from '../context/file-owners.ts';
 import { say } from '../core/advice.ts';
 import { TribError } from '../core/errors.ts';
 import { withoutFullStop } from '../core/sentence.ts';
 import { unavoidable } from '../core/unavoidable.ts';
+import { DataWait, joinLimit } from '../data-wait/wait.ts';
+import { note, warning } from '../events/events.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
 import type { InfoFields } from '../protocol/text/info.ts';
+import { askOtherOwners } from '../routines/file-owners.ts';
 import type { Owners } from '../survey/data-files.ts';
 
 const savingFields = ['rdb_bgsave_in_progress', 'aof_rewrite_in_progress', 'aof_rewrite_scheduled'];

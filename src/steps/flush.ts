@@ -3,8 +3,8 @@
 import type { RequestOptions } from '../client/node-client.ts';
 import type { NodeView } from '../cluster/model/topology.ts';
 import type { Context } from '../context/context.ts';
-import { DataWait, stallLimit } from '../context/data-wait/wait.ts';
 import { TribError } from '../core/errors.ts';
+import { DataWait, stallLimit } from '../data-wait/wait.ts';
 import { nameOfRef } from '../plan/plan.ts';
 import { allowanceFor } from '../protocol/text/data-work.ts';
 

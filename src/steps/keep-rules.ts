@@ -2,10 +2,10 @@
 
 import { ReplyError } from '../client/command.ts';
 import type { StepContext } from '../context/context.ts';
-import { note, warning } from '../context/events.ts';
 import { advice, say } from '../core/advice.ts';
 import { inChunks } from '../core/collections.ts';
 import { TribError } from '../core/errors.ts';
+import { note, warning } from '../events/events.ts';
 import type { KeepRules } from '../plan/steps/keep-rules.ts';
 import { type CompactionRule, crossesSlots, idOfRule } from '../protocol/modules/compaction.ts';
 import { keySlot } from '../protocol/slots/key-slot.ts';

@@ -6,10 +6,10 @@
 import { listedIp } from '../cluster/addresses/listed-addresses.ts';
 import { lineIn } from '../cluster/model/topology.ts';
 import { type Outcome, type StepContext, stillWaiting, waitFor } from '../context/context.ts';
-import { sendMeets } from '../context/meets.ts';
 import { TribError } from '../core/errors.ts';
 import { nameOfRef } from '../plan/plan.ts';
 import type { Readdress } from '../plan/steps/readdress.ts';
+import { sendMeets } from '../routines/meets.ts';
 import { tryAskNodes } from '../survey/ask-node.ts';
 import { askNetwork } from '../survey/peer-address.ts';
 

@@ -4,11 +4,11 @@
  */
 
 import { type StepContext, stillWaiting } from '../context/context.ts';
-import { note, warning } from '../context/events.ts';
 import { counted } from '../core/counted.ts';
 import { Interrupted } from '../core/errors.ts';
 import { poll } from '../core/poll.ts';
 import { shortList } from '../core/short-list.ts';
+import { note, warning } from '../events/events.ts';
 import type { MoveContext } from '../move/context.ts';
 import { defaultRedirectTimeMs, type NodeRef, nameOfRef, type Step } from '../plan/plan.ts';
 import { kindOf, stepsOf } from '../plan/steps/kinds.ts';

@@ -2,7 +2,7 @@
 
 import { ifFailed, ReplyError } from '../client/command.ts';
 import type { Context } from '../context/context.ts';
-import { lockOf } from '../context/jobs/named-connections.ts';
+import { lockOf } from '../jobs/named-connections.ts';
 import type { NodeRef } from '../plan/plan.ts';
 import { type ListedClient, parseClients } from '../protocol/text/client-list.ts';
 import { parseInfo } from '../protocol/text/info.ts';

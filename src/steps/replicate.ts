@@ -3,7 +3,6 @@
 import { ReplyError, refusal } from '../client/command.ts';
 import { lineIn, type NodeView } from '../cluster/model/topology.ts';
 import { type Outcome, waitFor } from '../context/context.ts';
-import { saveConfig } from '../context/save-config.ts';
 import { advice, say } from '../core/advice.ts';
 import { TribError } from '../core/errors.ts';
 import { untilTrimmed } from '../move/atomic/tasks.ts';
@@ -13,6 +12,7 @@ import { nameOfRef, type Replicate } from '../plan/plan.ts';
 import { stepsOf } from '../plan/steps/kinds.ts';
 import { substitutesOf } from '../plan/steps/replicate.ts';
 import { isUnknownNode } from '../protocol/text/server-replies.ts';
+import { saveConfig } from '../routines/save-config.ts';
 import { askNode } from '../survey/ask-node.ts';
 import { isAbsent } from '../survey/presence.ts';
 import { untilMasterAnswers, untilMasterIsReached } from './reach-master.ts';

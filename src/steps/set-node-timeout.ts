@@ -3,13 +3,13 @@
  * reported and does not prevent the change on others. Source: redis-cli.c clusterManagerCommandSetTimeout.
  */
 import { asFailure } from '../client/command.ts';
-import { untilAppendOnlyFile } from '../context/append-only-file.ts';
 import type { StepContext } from '../context/context.ts';
-import { warning } from '../context/events.ts';
-import { rewriteConfig } from '../context/rewrite-config.ts';
+import { warning } from '../events/events.ts';
 import type { SetNodeTimeout } from '../plan/steps/set-node-timeout.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
 import { whyNoRewrite } from '../protocol/text/server-bugs.ts';
+import { untilAppendOnlyFile } from '../routines/append-only-file.ts';
+import { rewriteConfig } from '../routines/rewrite-config.ts';
 
 /** The reply of a node that has the timeout but no configuration file to save it. */
 export const notSaved = 'OK until the next restart: it has no configuration file';

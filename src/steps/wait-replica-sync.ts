@@ -6,10 +6,10 @@
 import { whyBehind } from '../cluster/model/readiness.ts';
 import { lineIn, type NodeView, type Replication } from '../cluster/model/topology.ts';
 import type { Outcome, StepContext } from '../context/context.ts';
-import { DataWait, joinLimit } from '../context/data-wait/wait.ts';
-import { workerOfPlan } from '../context/data-wait/workers.ts';
 import { advice, say } from '../core/advice.ts';
 import { TribError } from '../core/errors.ts';
+import { DataWait, joinLimit } from '../data-wait/wait.ts';
+import { workerOfPlan } from '../data-wait/workers.ts';
 import { type NodeRef, nameOfRef } from '../plan/plan.ts';
 import type { WaitReplicaSync } from '../plan/steps/waits.ts';
 import type { DataProgress } from '../protocol/text/data-progress.ts';

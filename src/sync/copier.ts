@@ -3,9 +3,9 @@
 import { type Command, ReplyError } from '../client/command.ts';
 import type { Peer } from '../client/peer.ts';
 import type { StepContext } from '../context/context.ts';
-import { outOfMemory } from '../context/guards/stops.ts';
 import { BytesError } from '../core/bytes.ts';
 import { Interrupted, TribError } from '../core/errors.ts';
+import { outOfMemory } from '../guards/stops.ts';
 import { fingerprintOf } from '../protocol/rdb/fingerprint.ts';
 import { isExpiringHash } from '../protocol/rdb/objects.ts';
 import { UnsupportedType } from '../protocol/rdb/older-formats.ts';

@@ -3,15 +3,15 @@
  * hours. Changes nothing.
  */
 
-import { type TribEvent, warning } from '../context/events.ts';
 import { joinText } from '../core/advice.ts';
 import { counted } from '../core/counted.ts';
 import { roughly } from '../core/duration.ts';
 import { TribError } from '../core/errors.ts';
+import { keyLines } from '../core/key-lines.ts';
+import { type TribEvent, warning } from '../events/events.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
 import { infoVolatileKeys } from '../protocol/text/info.ts';
 import { clockToleranceMs } from '../transfer/clock-warnings.ts';
-import { keyLines } from '../transfer/keys-differ.ts';
 import { sumByDatabase } from '../transfer/live/from-db.ts';
 import { KeyLister } from '../transfer/live/list-keys.ts';
 import { askWithExpiry } from '../transfer/live/read-keys.ts';

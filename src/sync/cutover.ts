@@ -4,12 +4,12 @@
  */
 
 import type { StepContext } from '../context/context.ts';
-import { warning } from '../context/events.ts';
 import { withFlag } from '../core/advice.ts';
 import { within } from '../core/clock.ts';
 import { sumOf } from '../core/collections.ts';
 import { formatDuration } from '../core/duration.ts';
 import { TribError } from '../core/errors.ts';
+import { warning } from '../events/events.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
 import { infoVolatileKeys } from '../protocol/text/info.ts';
 import { clockToleranceMs } from '../transfer/clock-warnings.ts';

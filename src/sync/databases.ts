@@ -1,19 +1,8 @@
 /** Compares the databases that syncs read and write with each other, and with those that have keys. Pure. */
 
 import { asAlternative, type Hint, remediesOf } from '../core/advice.ts';
-import type { Selection } from '../core/selection.ts';
-import { normalSelection } from '../core/selection.ts';
+import { normalSelection, type Selection, sourceDbOf, targetDbOf } from '../core/selection.ts';
 import { nameDatabases, withOtherLine } from '../transfer/live/other-line.ts';
-
-type Databases = number | 'all';
-
-export function sourceDbOf({ onlyDb0, fromDb }: Selection): Databases {
-  return onlyDb0 ? 0 : (fromDb ?? 'all');
-}
-
-export function targetDbOf(selection: Selection): Databases {
-  return sourceDbOf(selection) === 'all' ? 'all' : (selection.toDb ?? 0);
-}
 
 export function overlap(one: Databases, other: Databases): boolean {
   return one === other || one === 'all' || other === 'all';

@@ -6,9 +6,9 @@
 import type { Commands, Reply } from '../client/command.ts';
 import type { Connection } from '../client/connection.ts';
 import type { Gate } from '../client/gate.ts';
-import { Conflict } from '../context/jobs/conflict.ts';
 import type { Clock } from '../core/clock.ts';
 import type { TribError } from '../core/errors.ts';
+import { Conflict } from '../jobs/conflict.ts';
 import type { Checkpoint } from './checkpoint.ts';
 
 /** How often the checkpoint is checked. A lock takes several times as long to expire. */

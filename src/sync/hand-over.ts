@@ -10,14 +10,14 @@
 import { existsSync, readFileSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Context, reportingWait } from '../context/context.ts';
-import { note } from '../context/events.ts';
-import { expiryMs } from '../context/jobs/named-connections.ts';
-import { isRunning } from '../context/jobs/running-jobs.ts';
 import { Interrupted, TribError } from '../core/errors.ts';
 import { expectSystemError, unlessSystemError } from '../core/expected-errors.ts';
 import { reasonOf } from '../core/file-errors.ts';
 import { type Attempt, growing, poll } from '../core/poll.ts';
 import { replaceFile } from '../core/replace-file.ts';
+import { note } from '../events/events.ts';
+import { expiryMs } from '../jobs/named-connections.ts';
+import { isRunning } from '../jobs/running-jobs.ts';
 import type { DataSet } from '../transfer/live/data-set.ts';
 import { retryOn } from '../transfer/live/retry-unavailable.ts';
 import type { Bridge } from './bridge.ts';

@@ -3,17 +3,17 @@
 import { type Command, ConnectionLost, ifFailed } from '../client/command.ts';
 import type { NodeClient, RequestOptions } from '../client/node-client.ts';
 import { changesToRelease, isLocked, lockSettings } from '../cluster/settings/write-lock.ts';
-import { untilAppendOnlyFile } from '../context/append-only-file.ts';
 import { type Context, uninterruptible } from '../context/context.ts';
-import { warning } from '../context/events.ts';
-import { announceRewrites, tryRewrite } from '../context/rewrite-config.ts';
 import type { Clock } from '../core/clock.ts';
 import { TribError } from '../core/errors.ts';
+import { warning } from '../events/events.ts';
 import { type Address, formatAddress } from '../protocol/text/addresses.ts';
 import { fieldsOf } from '../protocol/text/fields.ts';
 import { type InfoFields, infoCalls, parseInfo } from '../protocol/text/info.ts';
 import { hasTrait } from '../protocol/text/releases.ts';
 import { versionOf } from '../protocol/text/server-replies.ts';
+import { untilAppendOnlyFile } from '../routines/append-only-file.ts';
+import { announceRewrites, tryRewrite } from '../routines/rewrite-config.ts';
 import { configGets } from '../survey/ask-settings.ts';
 import { mayAddPassword, wouldAddPassword } from './file-password.ts';
 

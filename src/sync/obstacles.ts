@@ -3,7 +3,7 @@
 import { joinText, type Remedy, withFlag } from '../core/advice.ts';
 import { counted } from '../core/counted.ts';
 import { TribError } from '../core/errors.ts';
-import { keyLines } from '../transfer/keys-differ.ts';
+import { keyLines } from '../core/key-lines.ts';
 import { idOfKey, nameOfKey } from '../transfer/live/scope.ts';
 import type { KeyName } from '../transfer/write/entries.ts';
 

@@ -2,11 +2,11 @@
 
 import { ifFailed } from '../client/command.ts';
 import type { StepContext } from '../context/context.ts';
-import { note, type TribEvent, warning, warningIfAccepted } from '../context/events.ts';
 import { orWithFlag } from '../core/advice.ts';
 import { anySignal } from '../core/any-signal.ts';
 import { delay, within } from '../core/clock.ts';
 import { TribError } from '../core/errors.ts';
+import { note, type TribEvent, warning, warningIfAccepted } from '../events/events.ts';
 import type { SyncProgress } from '../plan/reports.ts';
 import type { SyncKeys } from '../plan/steps/sync-keys.ts';
 import { continuing } from './admit.ts';

@@ -2,13 +2,13 @@
 
 import { asFailure } from '../client/command.ts';
 import type { NodeClient } from '../client/node-client.ts';
-import { untilAppendOnlyFile } from '../context/append-only-file.ts';
 import { type Context, uninterruptible } from '../context/context.ts';
-import { note, type TribEvent, warning } from '../context/events.ts';
-import { eventOfRisk, tryRewrite } from '../context/rewrite-config.ts';
 import { shortList } from '../core/short-list.ts';
+import { note, type TribEvent, warning } from '../events/events.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
 import { whyNoRewrite } from '../protocol/text/server-bugs.ts';
+import { untilAppendOnlyFile } from '../routines/append-only-file.ts';
+import { eventOfRisk, tryRewrite } from '../routines/rewrite-config.ts';
 import { askRewrite, type Rewrite, sideEffectsOf } from '../survey/rewrite-risk.ts';
 import { mayAddPassword, wouldAddPassword } from './file-password.ts';
 import { lockOptions } from './lock-node.ts';

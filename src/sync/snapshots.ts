@@ -6,10 +6,10 @@
 import type { Peer } from '../client/peer.ts';
 import { readSnapshot, type Snapshot } from '../client/snapshot.ts';
 import type { StepContext } from '../context/context.ts';
-import { note } from '../context/events.ts';
 import { allEnded } from '../core/all-ended.ts';
 import { messageOf, TribError } from '../core/errors.ts';
 import { withoutFullStop } from '../core/sentence.ts';
+import { note } from '../events/events.ts';
 import { RdbError } from '../protocol/rdb/errors.ts';
 import { isStream } from '../protocol/rdb/fingerprint.ts';
 import { type RdbKey, RdbScanner } from '../protocol/rdb/scanner.ts';

@@ -8,12 +8,12 @@
 
 import { tmpdir } from 'node:os';
 import type { StepContext } from '../context/context.ts';
-import { note, warning } from '../context/events.ts';
 import { counted } from '../core/counted.ts';
 import { Interrupted } from '../core/errors.ts';
 import { outcomeIgnored } from '../core/expected-errors.ts';
 import { reasonOf } from '../core/file-errors.ts';
 import { poll } from '../core/poll.ts';
+import { note, warning } from '../events/events.ts';
 import type { SyncKeys } from '../plan/steps/sync-keys.ts';
 import { SlotSet } from '../protocol/slots/slot-set.ts';
 import type { Address } from '../protocol/text/addresses.ts';

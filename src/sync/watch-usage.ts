@@ -3,11 +3,11 @@
 import { isTemporary } from '../client/command.ts';
 import { effectOfLimit, memoryOf } from '../cluster/settings/memory.ts';
 import type { Context } from '../context/context.ts';
-import { note, warning } from '../context/events.ts';
 import { byteCount } from '../core/byte-count.ts';
 import { counted } from '../core/counted.ts';
 import { formatDuration } from '../core/duration.ts';
 import { poll } from '../core/poll.ts';
+import { note, warning } from '../events/events.ts';
 import type { SourceUsage } from '../plan/reports.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
 import { infoNumber } from '../protocol/text/info.ts';

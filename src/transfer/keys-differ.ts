@@ -2,9 +2,11 @@
  * Reports keys for which two nodes have different values, so that nothing was overwritten, and formats lists of keys
  * for messages.
  */
+
 import { distinctAdvice, type Hint, joinText, type Text } from '../core/advice.ts';
 import { TribError } from '../core/errors.ts';
 import { escapeKey } from '../core/escape.ts';
+import { keyLines } from '../core/key-lines.ts';
 import { type Address, formatAddress } from '../protocol/text/addresses.ts';
 
 /** Keys of a slot in one database. */
@@ -71,13 +73,4 @@ export function keysOfSlots(slots: readonly SlotKeys[]): string[] {
     const place = database === 0 ? `slot ${slot}` : `slot ${slot}, database ${database}`;
     return keys.map((key) => `${escapeKey(key)} (${place})`);
   });
-}
-
-const maxKeysShown = 50;
-
-/** One line per name, and one with the number of omitted names. */
-export function keyLines(names: readonly string[], count = names.length, most = maxKeysShown): string[] {
-  const shown = names.slice(0, most).map((name) => `    - ${name}`);
-  const more = count - shown.length;
-  return more > 0 ? [...shown, `    and ${more} more`] : shown;
 }

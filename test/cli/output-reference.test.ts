@@ -5,7 +5,7 @@ import { documented, root } from './output-reference.shared.ts';
 
 describe('docs/reference/output.md', () => {
   it('lists every event type with all fields', () => {
-    const source = readFileSync(join(root, 'src/context/events.ts'), 'utf8');
+    const source = readFileSync(join(root, 'src/events/events.ts'), 'utf8');
     const declared = [
       ...source.matchAll(/readonly type: '([\w-]+)'(.*?)(?=\/\*\*\n? |\n {2}\| |;\n\n|\n})/gs),
     ];

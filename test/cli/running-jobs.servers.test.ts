@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
-import type { PaceChange } from '../../src/context/jobs/messages.ts';
 import { sumOf } from '../../src/core/collections.ts';
+import type { PaceChange } from '../../src/jobs/messages.ts';
 import { changePace, type PacedJob } from '../../src/operations/pace/run.ts';
 import { countOpenSlots, fillSlots } from '../helpers/data/filled-slots.ts';
 import { cleanly, expectDone, expectOutput, trib } from '../helpers/programs/run.ts';

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
-import { finishedWithoutMoves, type TribEvent } from '../../src/context/events.ts';
 import { TribError } from '../../src/core/errors.ts';
 import { Effects } from '../../src/engine/outcome/effects.ts';
+import { finishedWithoutMoves, type TribEvent } from '../../src/events/events.ts';
 import type { Plan, Step } from '../../src/plan/plan.ts';
 import { clusterOf, threeMasters } from '../helpers/fakes/views.ts';
 

@@ -9,8 +9,14 @@ const administrator = [
   'sentinel',
   'plan',
   'survey',
+  'losses',
   'throttle',
+  'events',
+  'data-wait',
+  'guards',
+  'jobs',
   'context',
+  'routines',
   'transfer',
   'backup',
   'move',
@@ -29,8 +35,7 @@ const orders = [
 
 /** Folders without I/O, which must not import these modules of Node. */
 const pureFolders = ['protocol', 'cluster', 'sentinel', 'plan'];
-const pureFiles =
-  /\/(?:operations|move)\/[^/]+\/plan[^/]*$|\/move\/(?:protocol|journal\/(?:records|state|stored-advice)|verdict\/(?:assess|doubts|judge-batches|key-fates|observation|undone-elections|verdict|words))\.ts$/;
+const pureFiles = /\/(?:operations|move)\/[^/]+\/plan[^/]*$|\/move\/protocol\.ts$/;
 const ioModules =
   /^(?:node:)?(?:net|tls|fs|fs\/promises|child_process|http|https|dns|dgram|worker_threads|readline)$/;
 
@@ -95,12 +100,22 @@ describe('imports', () => {
     for (const order of orders) expect(page).toContain(order.join(' < '));
   });
 
-  it('go from the recovery of a move to its verdict, and from there to its journal', () => {
+  it('go from the recovery of a move to its observers, and from there to its journal', () => {
     const rankOf = (file: string): number =>
-      ['journal', 'verdict', 'recovery'].findIndex((name) => nameOf(file).startsWith(`move/${name}/`));
+      ['journal', 'observe', 'recovery'].findIndex((name) => nameOf(file).startsWith(`move/${name}/`));
     expect(wrongImports(files, (file, target) => rankOf(file) >= 0 && rankOf(target) > rankOf(file))).toEqual(
       [],
     );
+  });
+
+  it('go from the words for a loss to its judge, and from there to its evidence, and reach no I/O', () => {
+    const rankOf = (file: string): number =>
+      ['evidence', 'judge', 'words'].findIndex((name) => nameOf(file).startsWith(`losses/${name}/`));
+    const ofLosses = files.filter((file) => folderOf(file) === 'losses');
+    expect(wrongImports(ofLosses, (file, target) => rankOf(target) > rankOf(file))).toEqual([]);
+    expect(
+      ofLosses.filter((file) => /\b(?:async|await|Promise)\b|'node:/.test(readFileSync(file, 'utf8'))),
+    ).toEqual([]);
   });
 
   it('keep planners pure', () => {

@@ -2,9 +2,9 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { warningIfAccepted } from '../../src/context/events.ts';
 import { TribError } from '../../src/core/errors.ts';
 import { unavoidableRisks } from '../../src/core/unavoidable.ts';
+import { warningIfAccepted } from '../../src/events/events.ts';
 
 const root = join(import.meta.dirname, '../..');
 const ofData = /\b(?:los(?:e|es|t|s|ing)|password|overwrites?|discards?|come back|still have keys)\b/i;

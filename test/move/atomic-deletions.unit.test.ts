@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { canExplain } from '../../src/move/atomic/deletions.ts';
+import { canExplain } from '../../src/losses/judge/samples.ts';
 import { unseen } from '../../src/survey/key-presence.ts';
 
 /** Thirty keys in this many slots. */

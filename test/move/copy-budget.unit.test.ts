@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
+import type { MoveAttempt } from '../../src/losses/evidence/records.ts';
 import type { MoveContext } from '../../src/move/context.ts';
-import type { MoveAttempt } from '../../src/move/journal/records.ts';
 import { CopyBudget, diskBudgetBytes } from '../../src/move/migrate/copy-budget.ts';
 import { SlotSet } from '../../src/protocol/slots/slot-set.ts';
 

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { DeletionTime } from '../../src/move/atomic/deletion-time.ts';
 import { type AtomicDialect, dialects } from '../../src/move/atomic/dialects.ts';
-import { Portions } from '../../src/move/atomic/portions.ts';
+import { Portions } from '../../src/move/atomic/slot-groups.ts';
 import type { Ends } from '../../src/move/ends.ts';
 import { bulkArray } from '../../src/protocol/resp/encode.ts';
 import { parseInfo } from '../../src/protocol/text/info.ts';

@@ -1,9 +1,9 @@
 import { existsSync, readdirSync } from 'node:fs';
 import { expect, it, onTestFinished, vi } from 'vitest';
+import type { MoveAttempt } from '../../src/losses/evidence/records.ts';
 import { JournalFolder } from '../../src/move/journal/folder.ts';
 import { Journal } from '../../src/move/journal/journal.ts';
 import { RecordFile } from '../../src/move/journal/record-file.ts';
-import type { MoveAttempt } from '../../src/move/journal/records.ts';
 import { tempDir } from '../helpers/data/temp-dirs.ts';
 
 const leg = { id: 'first', engine: 'durable' } as MoveAttempt;

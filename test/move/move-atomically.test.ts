@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { ClientPool } from '../../src/client/pool.ts';
-import type { TribEvent } from '../../src/context/events.ts';
+import type { TribEvent } from '../../src/events/events.ts';
 import type { MoveContext } from '../../src/move/context.ts';
 import { moveSlots } from '../../src/move/run.ts';
 import { defaultMoveOptions, type MoveOptions, type MoveSlots, PLAN_VERSION } from '../../src/plan/plan.ts';

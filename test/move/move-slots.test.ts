@@ -1,9 +1,9 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { ClientPool } from '../../src/client/pool.ts';
-import type { TribEvent } from '../../src/context/events.ts';
 import { systemClock } from '../../src/core/clock.ts';
 import { TribError } from '../../src/core/errors.ts';
 import { seededRandom } from '../../src/core/random.ts';
+import type { TribEvent } from '../../src/events/events.ts';
 import type { MoveContext } from '../../src/move/context.ts';
 import { moveSlots } from '../../src/move/run.ts';
 import { defaultMoveOptions, type MoveOptions, type MoveSlots } from '../../src/plan/plan.ts';

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import type { ClientPool } from '../../src/client/pool.ts';
+import type { MoveAttempt } from '../../src/losses/evidence/records.ts';
 import { Journal } from '../../src/move/journal/journal.ts';
-import type { MoveAttempt } from '../../src/move/journal/records.ts';
 import { recordTransfers } from '../../src/move/recovery/old-copies.ts';
 
 it('A run that stops leaves its unclaimed slots for the next one to check', async () => {

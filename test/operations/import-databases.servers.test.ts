@@ -1,7 +1,7 @@
 /** Tests imports into a cluster with several databases. */
 
 import { afterAll, beforeAll, beforeEach, expect, it } from 'vitest';
-import type { TribEvent } from '../../src/context/events.ts';
+import type { TribEvent } from '../../src/events/events.ts';
 import { apply } from '../../src/operations/apply/run.ts';
 import { type ImportOptions, importKeys } from '../../src/operations/import/run.ts';
 import { defaultMoveOptions, type Plan } from '../../src/plan/plan.ts';

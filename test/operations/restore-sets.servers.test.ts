@@ -11,9 +11,9 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
-import type { TribEvent } from '../../src/context/events.ts';
 import { type Clock, systemClock } from '../../src/core/clock.ts';
 import { rendered } from '../../src/core/render.ts';
+import type { TribEvent } from '../../src/events/events.ts';
 import { backup } from '../../src/operations/backup/run.ts';
 import { type RestoreOptions, restore } from '../../src/operations/restore/run.ts';
 import { type VerifyOptions, verify } from '../../src/operations/verify/run.ts';

@@ -1,8 +1,8 @@
 /** The runs that continue a plan keep the limits that `trib pace` has set. */
 
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { Lock } from '../../src/context/jobs/lock.ts';
 import { delay, systemClock } from '../../src/core/clock.ts';
+import { Lock } from '../../src/jobs/lock.ts';
 import { slotTags } from '../helpers/data/slot-tags.ts';
 import { expectDone, expectOutput, trib } from '../helpers/programs/run.ts';
 import { startTrib } from '../helpers/programs/running-program.ts';

@@ -5,7 +5,7 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import { findSharedFiles, withVolumes } from '../../src/cluster/checks/data-files.ts';
 import type { ClusterNode, Topology } from '../../src/cluster/model/topology.ts';
 import type { OperationOptions } from '../../src/context/options.ts';
-import { shownResult } from '../../src/context/shown-events.ts';
+import { shownResult } from '../../src/events/shown-events.ts';
 import { defaultMoveOptions, PLAN_VERSION, type Plan, type Step } from '../../src/plan/plan.ts';
 import { replicateStep } from '../../src/plan/steps/replicate.ts';
 import { refTo } from '../../src/plan/steps/step-kind.ts';

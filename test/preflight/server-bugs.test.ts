@@ -2,10 +2,10 @@
 import { describe, expect, it } from 'vitest';
 import { ReplyError } from '../../src/client/command.ts';
 import { Invalidations } from '../../src/client/invalidations.ts';
-import { Guards } from '../../src/context/guards/guards.ts';
-import { shownResult } from '../../src/context/shown-events.ts';
 import { systemClock } from '../../src/core/clock.ts';
 import { seededRandom } from '../../src/core/random.ts';
+import { shownResult } from '../../src/events/shown-events.ts';
+import { Guards } from '../../src/guards/guards.ts';
 import { defaultMoveOptions } from '../../src/plan/plan.ts';
 import { askServer } from '../../src/preflight/ask-server.ts';
 import type { Facts, Flow } from '../../src/preflight/facts.ts';

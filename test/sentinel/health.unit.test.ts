@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { shownFinding } from '../../src/context/shown-events.ts';
+import { shownFinding } from '../../src/events/shown-events.ts';
 import { findGroupProblems } from '../../src/sentinel/health.ts';
 import { away, type GroupChanges, groupWith } from '../helpers/fakes/groups.ts';
 

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { shownFinding } from '../../src/context/shown-events.ts';
+import { shownFinding } from '../../src/events/shown-events.ts';
 import { contendersAmong } from '../../src/sentinel/copies.ts';
 import { type MasterView, nameOf, type WatchedMaster } from '../../src/sentinel/group.ts';
 import { findGroupProblems } from '../../src/sentinel/health.ts';

@@ -1,7 +1,7 @@
 import { describe, expect, it, onTestFinished } from 'vitest';
 import type { ClientPool } from '../../src/client/pool.ts';
-import type { TribEvent } from '../../src/context/events.ts';
 import { rendered } from '../../src/core/render.ts';
+import type { TribEvent } from '../../src/events/events.ts';
 import type { MoveContext } from '../../src/move/context.ts';
 import type { NodeRef } from '../../src/plan/plan.ts';
 import { bulk } from '../../src/protocol/resp/encode.ts';

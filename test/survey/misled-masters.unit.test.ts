@@ -1,7 +1,7 @@
 /** A master that continues the replication history of another shard. */
 import { expect, it } from 'vitest';
 import type { ClientPool } from '../../src/client/pool.ts';
-import { type ShownFinding, shownFinding } from '../../src/context/shown-events.ts';
+import { type ShownFinding, shownFinding } from '../../src/events/shown-events.ts';
 import { parseInfo } from '../../src/protocol/text/info.ts';
 import { misledMasters } from '../../src/survey/misled-masters.ts';
 import { type Member, threeAndThree, topologyOf, viewOf } from '../helpers/fakes/views.ts';

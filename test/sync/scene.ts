@@ -2,8 +2,8 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { TribEvent } from '../../src/context/events.ts';
 import { rendered } from '../../src/core/render.ts';
+import type { TribEvent } from '../../src/events/events.ts';
 import { failover } from '../../src/operations/failover/run.ts';
 import { reshard } from '../../src/operations/reshard/run.ts';
 import { releaseSource, type SyncOptions, sync } from '../../src/operations/sync/run.ts';

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import { changeFor } from '../../src/cli/process/pace-keys.ts';
-import { notesForServers } from '../../src/context/jobs/job.ts';
-import { answersPrefix, encodeMessage, parseAnswer, parseQuestion } from '../../src/context/jobs/messages.ts';
 import { systemClock } from '../../src/core/clock.ts';
+import { notesForServers } from '../../src/jobs/job.ts';
+import { answersPrefix, encodeMessage, parseAnswer, parseQuestion } from '../../src/jobs/messages.ts';
 import { Pace, type PaceLimits } from '../../src/throttle/pace.ts';
 import { simulated } from '../sim/world/vitest.ts';
 

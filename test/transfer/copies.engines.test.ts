@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import type { TribEvent } from '../../src/context/events.ts';
 import { seededRandom } from '../../src/core/random.ts';
+import type { TribEvent } from '../../src/events/events.ts';
 import { reshard } from '../../src/operations/reshard/run.ts';
 import { defaultMoveOptions, type MoveOptions } from '../../src/plan/plan.ts';
 import { keySlot } from '../../src/protocol/slots/key-slot.ts';

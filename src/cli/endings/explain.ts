@@ -4,7 +4,6 @@ import { doubtsAddress } from '../../client/dial.ts';
 import { explainAbout, explainInParts } from '../../cluster/findings/diagnosis.ts';
 import { nameOfNode, replicasOf } from '../../cluster/model/topology.ts';
 import { slotsInDoubt } from '../../cluster/slots/slot-facts.ts';
-import { Conflict } from '../../context/jobs/conflict.ts';
 import {
   type AdvisedCommand,
   advice,
@@ -22,6 +21,7 @@ import {
 import { isCausedBy, TribError } from '../../core/errors.ts';
 import { advises, commandsOf } from '../../core/next.ts';
 import { seeCluster } from '../../engine/outcome/shortfall.ts';
+import { Conflict } from '../../jobs/conflict.ts';
 import { AtomicMigrationFailed } from '../../move/atomic/failure.ts';
 import { KeysStay } from '../../move/migrate/stuck-slot.ts';
 import { MoveStopped } from '../../move/stop.ts';

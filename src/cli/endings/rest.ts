@@ -1,13 +1,13 @@
 /** Says what is left of a run, and which command continues it. */
 
 import { seedsOf } from '../../cluster/remedies/remedy.ts';
-import type { Finished } from '../../context/events.ts';
 import { type AdvisedCommand, advice, type Remedy, remediesOf, say, type Text } from '../../core/advice.ts';
 import { compareTexts } from '../../core/compare-texts.ts';
 import { counted } from '../../core/counted.ts';
 import { nextCommands } from '../../core/next.ts';
 import { remediesFor } from '../../core/render.ts';
 import { reasonOfShortfall, seeCluster, wordsOfShortfall } from '../../engine/outcome/shortfall.ts';
+import type { Finished } from '../../events/events.ts';
 import { leavesJournal } from '../../move/journal/open.ts';
 import { hasTraits, operationTraits } from '../../plan/operation-traits.ts';
 import type { Step } from '../../plan/plan.ts';

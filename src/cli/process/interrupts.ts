@@ -4,9 +4,9 @@
  * process at once.
  */
 
-import type { TribEvent } from '../../context/events.ts';
 import type { Text } from '../../core/advice.ts';
 import { exitCodes } from '../../core/errors.ts';
+import type { TribEvent } from '../../events/events.ts';
 import type { StopTexts } from '../views/output.ts';
 
 /** 129 is the usual exit code for SIGHUP, which arrives when the terminal is closed. */

@@ -3,14 +3,14 @@
  * maximum pause. The terminal is in raw mode meanwhile, so Ctrl-C and similar keys are turned into signals here.
  */
 
-import type { TribEvent } from '../../context/events.ts';
-import { notesForServers } from '../../context/jobs/job.ts';
-import type { PaceChange } from '../../context/jobs/messages.ts';
-import { RateMeter } from '../../context/jobs/rate-meter.ts';
 import { systemClock, type Timer } from '../../core/clock.ts';
 import { unlessSystemError } from '../../core/expected-errors.ts';
 import { isInForeground, signalFromKey } from '../../core/platform/processes.ts';
 import { isWindows } from '../../core/platform/shell.ts';
+import type { TribEvent } from '../../events/events.ts';
+import { notesForServers } from '../../jobs/job.ts';
+import type { PaceChange } from '../../jobs/messages.ts';
+import { RateMeter } from '../../jobs/rate-meter.ts';
 import { kindOf } from '../../plan/steps/kinds.ts';
 import type { Pace, PaceLimits } from '../../throttle/pace.ts';
 

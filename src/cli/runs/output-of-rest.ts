@@ -1,9 +1,9 @@
 /** Adapts the output of an operation to a run that does only the rest of its work. */
 
 import type { Topology } from '../../cluster/model/topology.ts';
-import type { Finished, TribEvent } from '../../context/events.ts';
 import type { Text } from '../../core/advice.ts';
 import { counted } from '../../core/counted.ts';
+import type { Finished, TribEvent } from '../../events/events.ts';
 import { slotsAtTarget } from '../../plan/earlier/half-done.ts';
 import { operationTraits } from '../../plan/operation-traits.ts';
 import type { Plan } from '../../plan/plan.ts';

@@ -4,10 +4,10 @@
  */
 
 import type { Topology } from '../../cluster/model/topology.ts';
-import { type TribEvent, warning } from '../../context/events.ts';
 import type { OperationOptions } from '../../context/options.ts';
 import type { Text } from '../../core/advice.ts';
-import type { Repeatable } from '../../engine/requests/take-up.ts';
+import type { Repeatable } from '../../engine/requests/resume-earlier.ts';
+import { type TribEvent, warning } from '../../events/events.ts';
 import { isContinued } from '../../plan/earlier/half-done.ts';
 import { textWithAccess } from '../access/advised-access.ts';
 import { Runner, type Setup } from '../runner.ts';

@@ -7,7 +7,7 @@ import { seedsOf } from '../../cluster/remedies/remedy.ts';
 import { advice, say, type Text } from '../../core/advice.ts';
 import { filterAsync } from '../../core/collections.ts';
 import type { TribError } from '../../core/errors.ts';
-import { withNewcomers } from '../../engine/newcomers.ts';
+import { withNewcomers } from '../../engine/joining-nodes.ts';
 import { withNewIds } from '../../plan/after-wipe.ts';
 import { whyStale } from '../../plan/assess.ts';
 import { stillDurable } from '../../plan/earlier/carry-over.ts';

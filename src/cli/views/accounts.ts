@@ -1,8 +1,8 @@
 /** Words the account of a run for a log. Pure. */
 
-import type { TribEvent } from '../../context/events.ts';
-import { note, warning } from '../../context/events.ts';
-import { noSignOfLoss } from '../../engine/account/verdict.ts';
+import type { TribEvent } from '../../events/events.ts';
+import { note, warning } from '../../events/events.ts';
+import { noSignOfLoss } from '../../losses/words/account.ts';
 import type { Account } from '../../plan/reports.ts';
 
 /** Nothing if no key was involved. On a terminal, the ending says what is known of the keys. */

@@ -1,9 +1,9 @@
 /** Words some events of a run as notes for people: its preflight, its progress in a log, its throttle and its account. */
 
-import { note, type TribEvent } from '../../context/events.ts';
-import type { JobProgress } from '../../context/jobs/job-progress.ts';
 import { systemClock } from '../../core/clock.ts';
 import { roughly } from '../../core/duration.ts';
+import { note, type TribEvent } from '../../events/events.ts';
+import type { JobProgress } from '../../jobs/job-progress.ts';
 import type { Cost } from '../../plan/reports.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import type { Pace } from '../../throttle/pace.ts';

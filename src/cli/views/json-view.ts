@@ -2,9 +2,9 @@
 
 import { describeImpact } from '../../cluster/outages/impact.ts';
 import { outlookOf } from '../../cluster/outages/outlook.ts';
-import type { Finished, TribEvent } from '../../context/events.ts';
-import { type ShownEvent, shownAccount, shownEvent, shownFinding } from '../../context/shown-events.ts';
 import { addAccounts } from '../../engine/outcome/accounts.ts';
+import type { Finished, TribEvent } from '../../events/events.ts';
+import { type ShownEvent, shownAccount, shownEvent, shownFinding } from '../../events/shown-events.ts';
 import { planData } from '../../plan/plan-file.ts';
 import type { Account } from '../../plan/reports.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';

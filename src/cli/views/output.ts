@@ -2,8 +2,8 @@
 
 import type { Finding } from '../../cluster/findings/finding.ts';
 import type { Topology } from '../../cluster/model/topology.ts';
-import type { Finished, TribEvent } from '../../context/events.ts';
 import type { Text } from '../../core/advice.ts';
+import type { Finished, TribEvent } from '../../events/events.ts';
 import type { Plan, Step } from '../../plan/plan.ts';
 import type { Session } from '../session.ts';
 import type { Column } from './terminal/columns.ts';

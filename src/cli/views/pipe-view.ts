@@ -3,8 +3,8 @@
 import type { Finding } from '../../cluster/findings/finding.ts';
 import { describeImpact } from '../../cluster/outages/impact.ts';
 import { outlookOf } from '../../cluster/outages/outlook.ts';
-import type { Finished, TribEvent } from '../../context/events.ts';
 import { mapWords, nothingChanged, type Text } from '../../core/advice.ts';
+import type { Finished, TribEvent } from '../../events/events.ts';
 import { describeStep, type Step } from '../../plan/plan.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import { readerOf } from '../access/advised-access.ts';

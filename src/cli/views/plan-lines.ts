@@ -1,7 +1,7 @@
 /** Lines that describe the steps of a plan, for operations without lines of their own. */
 
-import type { Finished } from '../../context/events.ts';
 import { counted } from '../../core/counted.ts';
+import type { Finished } from '../../events/events.ts';
 import { describeStep, type Plan } from '../../plan/plan.ts';
 
 /** Lists all steps, for --dry-run and for plans from files. */

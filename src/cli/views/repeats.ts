@@ -1,6 +1,6 @@
 /** Limits the lines for an event that can come once for each slot, and sums up the rest. */
 
-import { type TribEvent, warning } from '../../context/events.ts';
+import { type TribEvent, warning } from '../../events/events.ts';
 import type { Output } from './output.ts';
 
 const maxShown = 5;

@@ -1,10 +1,10 @@
 /** Shows an operation whose result is one event: as tables, as a JSON document or as events. Notes go to standard error. */
 
-import type { TribEvent } from '../../context/events.ts';
-import { eventFor } from '../../context/shown-events.ts';
 import { counted } from '../../core/counted.ts';
 import { exitCodes } from '../../core/errors.ts';
 import { rendered } from '../../core/render.ts';
+import type { TribEvent } from '../../events/events.ts';
+import { eventFor } from '../../events/shown-events.ts';
 import type { Unavailable } from '../../plan/load-reports.ts';
 import { readerOf } from '../access/advised-access.ts';
 import { type Session, writeJson } from '../session.ts';

@@ -1,7 +1,7 @@
 /** Views show the events of an operation. They never change its course. */
 
-import type { TribEvent } from '../../context/events.ts';
-import { eventFor } from '../../context/shown-events.ts';
+import type { TribEvent } from '../../events/events.ts';
+import { eventFor } from '../../events/shown-events.ts';
 import { readerOf } from '../access/advised-access.ts';
 import type { Session } from '../session.ts';
 import { withShortLists } from './long-lists.ts';

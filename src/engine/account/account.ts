@@ -4,11 +4,13 @@
  */
 
 import type { Context } from '../../context/context.ts';
-import type { TribEvent } from '../../context/events.ts';
-import { warning } from '../../context/events.ts';
 import { adviceKey, distinctAdvice, joinText, orWithFlag, say } from '../../core/advice.ts';
 import { sumOf } from '../../core/collections.ts';
 import { isCausedBy, TribError } from '../../core/errors.ts';
+import type { TribEvent } from '../../events/events.ts';
+import { warning } from '../../events/events.ts';
+import { laterWritesLost, verdictOn } from '../../losses/words/account.ts';
+import { byCounts, type Losses, lossesIn, reportOf } from '../../losses/words/losses.ts';
 import type { FailureReport } from '../../plan/reports.ts';
 import { type Facts, type Flow, isWritten } from '../../preflight/facts.ts';
 import { FailoverUndone } from '../failovers/undone-failovers.ts';
@@ -20,7 +22,7 @@ import {
   warnOfRefusedWrites,
   withUnknownEvictions,
 } from './evictions.ts';
-import { byCounts, findLosses, type Losses, lossesIn, type Records, reportOf } from './find-losses.ts';
+import { findLosses, type Records } from './find-losses.ts';
 import {
   doubtsAboutUnsaved,
   findUnchecked,
@@ -30,7 +32,6 @@ import {
 } from './late-restarts.ts';
 import { Recount } from './recount.ts';
 import { findUnjournaled } from './unjournaled.ts';
-import { laterWritesLost, verdictOn } from './verdict.ts';
 import type { Harm } from './with-losses.ts';
 
 /** Yields the account if the plan carries keys. Returns the losses that the operator has not accepted. */

@@ -1,28 +1,37 @@
-/** Finds the keys that the targets of an ended plan lack, and words each loss or doubt. Only reads. */
+/** Finds the keys that the targets of an ended plan lack, and collects the verdicts on them. Only reads. */
 
-import { seedsOf } from '../../cluster/remedies/remedy.ts';
 import { answeringMasters } from '../../cluster/slots/slot-facts.ts';
-import type { Guards } from '../../context/guards/guards.ts';
-import { KeysEvicted } from '../../context/guards/stops.ts';
-import type { KeyBatch, TargetGuard } from '../../context/guards/target-guard.ts';
-import { advice, joinText, orWithFlag, say, type Text } from '../../core/advice.ts';
-import { sumOf } from '../../core/collections.ts';
-import { counted } from '../../core/counted.ts';
+import { joinText } from '../../core/advice.ts';
 import { isCausedBy, TribError } from '../../core/errors.ts';
+import { keyLines } from '../../core/key-lines.ts';
+import type { Guards } from '../../guards/guards.ts';
+import { KeysEvicted } from '../../guards/stops.ts';
+import type { TargetGuard } from '../../guards/target-guard.ts';
+import type { Damage } from '../../losses/evidence/records.ts';
+import type { MissingKeysVerdict } from '../../losses/judge/missing-keys.ts';
+import type { KeyBatch } from '../../losses/judge/unconfirmed.ts';
+import { batchesAtRisk } from '../../losses/judge/unconfirmed.ts';
+import type { Losses } from '../../losses/words/losses.ts';
+import {
+  byCounts,
+  lossesIn,
+  mayHaveEvicted,
+  missingInFlight,
+  missingUnnamed,
+  remedyForLoss,
+  sentElsewhere,
+  unverified,
+} from '../../losses/words/losses.ts';
 import type { Journal } from '../../move/journal/journal.ts';
-import type { Damage } from '../../move/journal/records.ts';
-import type { Account, FailureReport } from '../../plan/reports.ts';
 import { mayEvict } from '../../preflight/caches.ts';
 import { type Facts, type Flow, isWritten } from '../../preflight/facts.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import { isSameRun } from '../../protocol/text/history.ts';
 import { areContinuous, callsBetween } from '../../survey/removals.ts';
-import { keyLines } from '../../transfer/keys-differ.ts';
 import type { Tally } from '../tally.ts';
 import { withUnknownEvictions } from './evictions.ts';
-import { batchesAtRisk, doubtAbout, doubtAfterStop, findMissing } from './in-flight.ts';
-import type { MissingKeysVerdict } from './judge-missing-keys.ts';
+import { doubtAbout, doubtAfterStop, findMissing } from './in-flight.ts';
 import { examineKeys } from './observe.ts';
 import type { Counts, Recount } from './recount.ts';
 import type { StayingKeys } from './staying-keys.ts';
@@ -36,10 +45,6 @@ export interface Records {
   readonly journal: Journal;
 }
 
-export function reportOf({ is, cause, slots, keys, checked }: Damage): FailureReport {
-  return { is, cause, slots, keys, checked };
-}
-
 interface Ended extends Records {
   readonly damage: readonly Damage[];
   readonly facts: Facts;
@@ -47,41 +52,6 @@ interface Ended extends Records {
   readonly flows: readonly Flow[];
   readonly counts: Counts;
   readonly evicted: number;
-}
-
-export type Losses = Pick<Account, 'missing' | 'doubt' | 'lost' | 'lostSlots' | 'failures'> & {
-  readonly losses: readonly TribError[];
-  /** A sentence on a check that the rights of the user or a hosted service have prevented. */
-  readonly prevented?: string;
-};
-
-/** The verdict of the moves, as errors and fields of the account. */
-export function lossesIn(damage: readonly Damage[]): Losses {
-  const lost = damage.filter(({ is }) => is === 'lost');
-  const doubt = joinText(damage.flatMap(({ is, message }) => (is === 'unknown' ? message : [])));
-  const losses = damage.map(({ is, message, names, keys, hint }) => {
-    const lines = is === 'lost' ? [say`*** ${message}`] : [message];
-    const listed =
-      names.length === 0
-        ? []
-        : [
-            is === 'lost' ? 'The lost keys:' : 'The keys in question:',
-            ...keyLines(names, Math.max(keys, names.length)),
-          ];
-    return new TribError('failed', joinText([...lines, ...listed]), { hint });
-  });
-  const lostSlots = SlotSet.fromRanges(lost.flatMap(({ slots }) => slots)).ranges();
-  return {
-    ...{
-      losses,
-      missing: damage.flatMap(({ keys, names }) => (keys > 0 ? names : [])),
-      ...(doubt !== '' && { doubt }),
-    },
-    ...(damage.length > 0 && {
-      failures: damage.map(reportOf),
-    }),
-    ...(lost.length > 0 && { lost: sumOf(lost, ({ keys }) => keys), lostSlots }),
-  };
 }
 
 /** Each target is judged alone: by the verdict of its move if it has failed, and otherwise by counts and samples. */
@@ -153,7 +123,7 @@ async function findOtherLosses(
   const names = missing.length === 0 ? [] : ['The sample lacks these keys:', ...keyLines(missing)];
   const [eviction] = probableEvictions(ended);
   if (eviction !== undefined) messages.push(eviction.text);
-  const hint = eviction?.remedies ?? dropped[0]?.remedies ?? remedyFor(flows);
+  const hint = eviction?.remedies ?? dropped[0]?.remedies ?? remedyForLoss(flows.some(isMove));
   return {
     losses: [new TribError('failed', joinText([...messages, ...names]), { hint, cause: dropped[0] })],
     missing,
@@ -190,12 +160,7 @@ function probableEvictions({ flows, facts }: Ended): TribError[] {
   );
   if (suspect.length === 0) return [];
   const names = [...new Set(suspect.map(({ target }) => target.name))].join(', ');
-  const message = `Copied keys are missing, and ${names} may have evicted them: its INFO does not report evictions.`;
-  const hint = orWithFlag(
-    'Give the target more memory, and run the command again. For a cache, add --allow-eviction.',
-    '--allow-eviction',
-  );
-  return [new TribError('failed', message, { hint })];
+  return [mayHaveEvicted(names)];
 }
 
 /** For imports, restores and repairs, which have no evidence by slot. */
@@ -212,19 +177,11 @@ async function lossesOfFailures(
   const unnamed = counts.shortfall - evicted - missing.length;
   const losses: TribError[] = [];
   const lost = (...lines: string[]): number =>
-    losses.push(new TribError('failed', joinText(lines), { hint: remedyFor(flows) }));
-  const unless = 'They are lost, unless clients have deleted them or they have expired';
-  if (missing.length > 0)
-    lost(
-      `*** ${missing.length} keys that were in flight when ${failed} failed are missing. ${unless}:`,
-      ...keyLines(missing),
-    );
-  if (unnamed > 0 && batches.some(({ keys }) => keys === undefined))
-    lost(
-      `*** ${failed} failed or restarted, and ${unnamed} keys that it had received are missing. ${unless}.`,
-    );
+    losses.push(new TribError('failed', joinText(lines), { hint: remedyForLoss(flows.some(isMove)) }));
+  if (missing.length > 0) lost(...missingInFlight(missing, failed));
+  if (unnamed > 0 && batches.some(({ keys }) => keys === undefined)) lost(missingUnnamed(unnamed, failed));
   else if (tally.isComplete && counts.found === null && failures.some(({ isGone }) => isGone))
-    losses.push(unverified(failed, facts));
+    losses.push(unverified(failed, facts.plan));
   const keys = missing.length + Math.max(0, unnamed);
   if (losses.length > 0)
     return {
@@ -244,15 +201,6 @@ async function lossesOfFailures(
     missing,
     ...(doubt !== undefined && { doubt, failures: byCounts('unknown', 'not-replicated', 0) }),
   };
-}
-
-/** Without a journal, the slots are not known. */
-export function byCounts(
-  is: FailureReport['is'],
-  cause: FailureReport['cause'],
-  keys: number,
-): FailureReport[] {
-  return [{ is, cause, slots: [], keys, checked: cause === 'not-counted' ? [] : ['counts'] }];
 }
 
 /** True if the source keeps no copy of what it has sent. */
@@ -299,30 +247,4 @@ async function wentElsewhere({ counts: { sent, shortfall }, flows, recount }: En
     restored += callsBetween(target.info, now).get('restore') ?? 0;
   }
   return restored * 2 < sent;
-}
-
-function sentElsewhere(sent: number): TribError {
-  return new TribError(
-    'failed',
-    `*** The source has sent ${counted(sent, 'key')}, but the cluster did not receive them.`,
-    {
-      hint: 'From the source, the addresses that the masters announce lead to other servers. Look for the keys there.',
-    },
-  );
-}
-
-function remedyFor(flows: readonly Flow[]): Text {
-  return flows.some(isMove)
-    ? say`Copy the RDB file of the source now: it may have the keys until its next save. So may a backup, or the files of a node that is still down.\nThis restores all keys of such a FILE. It overwrites nothing, but can bring deleted keys back: ${advice`trib restore FILE HOST:PORT`}`
-    : 'Run the command again to copy them.';
-}
-
-function unverified(failed: string, { plan }: Facts): TribError {
-  return new TribError(
-    'failed',
-    `${failed} no longer answers, so the keys that it received cannot be counted.`,
-    {
-      hint: say`See ${advice`trib check ${seedsOf(plan)}`}`,
-    },
-  );
 }

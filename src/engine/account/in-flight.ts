@@ -3,38 +3,18 @@
 import { ifFailed } from '../../client/command.ts';
 import type { ClientPool } from '../../client/pool.ts';
 import { nodeById, type Topology } from '../../cluster/model/topology.ts';
-import type { KeyBatch, TargetGuard } from '../../context/guards/target-guard.ts';
 import type { Clock } from '../../core/clock.ts';
-import { counted } from '../../core/counted.ts';
 import { poll } from '../../core/poll.ts';
+import type { TargetGuard } from '../../guards/target-guard.ts';
+import type { KeyBatch } from '../../losses/judge/unconfirmed.ts';
+import { unconfirmedAtFailure, unconfirmedAtStop } from '../../losses/words/losses.ts';
 import { keySlot } from '../../protocol/slots/key-slot.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
-import { cutOf, hasNothingBeyond } from '../../protocol/text/history.ts';
-import type { InfoFields } from '../../protocol/text/info.ts';
 import { keyName } from '../../steps/import-keys/migrator.ts';
 import { routerOf } from '../../survey/key-router.ts';
 
 /** A healthy replica confirms the last batch within this time. */
 const catchUpMs = 500;
-
-/**
- * The batches that the successor of the guard's master may lack. `former` and `masters`: INFO of that master, if it
- * answers, and of the present ones.
- */
-export function batchesAtRisk(
-  guard: TargetGuard,
-  former: InfoFields | undefined,
-  masters: readonly InfoFields[],
-): KeyBatch[] {
-  const { batches, replicationId = '' } = guard.inFlight;
-  const cut = masters.map(cutOf).find((one) => one?.replicationId === replicationId) ?? {
-    replicationId,
-    offset: -1,
-  };
-  if (former !== undefined && hasNothingBeyond(cut, former)) return [];
-  const unnamed = guard.wasUnreplicated ? [{ database: 0, keys: undefined }] : [];
-  return [...unnamed, ...batches.filter(({ offset }) => offset === undefined || offset > cut.offset)];
-}
 
 /** Names the keys that the cluster does not have. Leaves out those whose masters do not answer. */
 export async function findMissing(
@@ -62,7 +42,7 @@ export async function findMissing(
 export function doubtAbout(batches: readonly KeyBatch[], failed: string): string | undefined {
   const names = namesIn(batches);
   if (names.length === 0) return undefined;
-  return `trib cannot tell whether keys were lost: no replica had confirmed ${counted(names.length, 'key')} in flight when ${failed} failed. trib found none missing, but a client may have created one anew, without its earlier contents. Check, for example: ${names.slice(0, 3).join(', ')}`;
+  return unconfirmedAtFailure(names, failed);
 }
 
 /** The warning for keys that a stopped move leaves on a master alone. Nothing looks for them if it fails afterwards. */
@@ -74,7 +54,7 @@ export async function doubtAfterStop(guard: TargetGuard, clock: Clock): Promise<
   };
   const names = await poll(unconfirmed, { clock, timeoutMs: catchUpMs, until: ({ length }) => length === 0 });
   if (names.length === 0) return undefined;
-  return `trib cannot tell whether keys will be lost: no replica of ${formatAddress(guard.address)} has confirmed ${counted(names.length, 'key')} of the move. They are lost if it fails over first, as in a partition. Check, for example: ${names.slice(0, 3).join(', ')}`;
+  return unconfirmedAtStop(names, formatAddress(guard.address));
 }
 
 function namesIn(batches: readonly KeyBatch[]): string[] {

@@ -8,8 +8,8 @@ import {
   noEvictions,
 } from '../../cluster/settings/eviction.ts';
 import { memoryOf } from '../../cluster/settings/memory.ts';
-import type { TargetGuard } from '../../context/guards/target-guard.ts';
 import { sumOf } from '../../core/collections.ts';
+import type { TargetGuard } from '../../guards/target-guard.ts';
 import { type Flow, type Server, serversOf } from '../../preflight/facts.ts';
 import { isIntact, readingOf } from '../../protocol/text/history.ts';
 import { commandStats, type InfoFields } from '../../protocol/text/info.ts';

@@ -2,7 +2,7 @@
 import { ifFailed } from '../../client/command.ts';
 import type { ClientPool } from '../../client/pool.ts';
 import type { Context } from '../../context/context.ts';
-import { sampleSize } from '../../context/guards/spot-check.ts';
+import { sampleSize } from '../../guards/spot-check.ts';
 import { slotsOfPlan } from '../../plan/slots-of-plan.ts';
 import { type Facts, isWritten, type Server, serversOf } from '../../preflight/facts.ts';
 import { keySlot } from '../../protocol/slots/key-slot.ts';

@@ -1,8 +1,8 @@
 /** Joins the error that has stopped a plan with the losses and doubts of its account. Pure. */
 
-import { KeysDropped, KeysEvicted } from '../../context/guards/stops.ts';
 import { adviceKey, joinText, type Remedy } from '../../core/advice.ts';
 import { isCausedBy, TribError } from '../../core/errors.ts';
+import { KeysDropped, KeysEvicted } from '../../guards/stops.ts';
 import { KeysDiffer } from '../../transfer/keys-differ.ts';
 
 export interface Harm {

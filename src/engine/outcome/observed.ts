@@ -1,17 +1,17 @@
 /** Collects from the events of a run what its ending says about the data and the nodes. */
 
 import type { Finding } from '../../cluster/findings/finding.ts';
-import type { TribEvent } from '../../context/events.ts';
 import type { Text } from '../../core/advice.ts';
 import type { DataState } from '../../core/data-state.ts';
+import type { TribEvent } from '../../events/events.ts';
+import type { DataFacts } from '../../losses/words/data-state.ts';
+import { judgeData } from '../../losses/words/data-state.ts';
 import type { Plan } from '../../plan/plan.ts';
 import type { Account, Doubt } from '../../plan/reports.ts';
 import type { Step } from '../../plan/steps/kinds.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import { addAccounts } from './accounts.ts';
-import type { DataFacts } from './data.ts';
-import { judgeData } from './data.ts';
 
 export class Observed {
   /** "A failed over to B." */

@@ -4,11 +4,11 @@
  */
 
 import type { Finding } from '../../cluster/findings/finding.ts';
-import type { TribEvent } from '../../context/events.ts';
 import type { DataState } from '../../core/data-state.ts';
 import type { RunEnd } from '../../core/errors.ts';
+import type { TribEvent } from '../../events/events.ts';
+import type { DataFacts } from '../../losses/words/data-state.ts';
 import { operationTraits } from '../../plan/operation-traits.ts';
-import type { DataFacts } from './data.ts';
 import { Effects } from './effects.ts';
 import { Observed } from './observed.ts';
 

@@ -7,10 +7,10 @@ import { mastersOf, nameOfNode, nodeById, type Topology, viewsOf } from '../../c
 import { seedsOf } from '../../cluster/remedies/remedy.ts';
 import { openSlotsOf } from '../../cluster/slots/replica-slots.ts';
 import { type Context, joinLimits, stillWaiting, withOptions } from '../../context/context.ts';
-import { type Finished, type TribEvent, warning } from '../../context/events.ts';
 import { advice, hintText, joinText, remediesOf, say } from '../../core/advice.ts';
 import { messageOf, TribError } from '../../core/errors.ts';
 import { poll } from '../../core/poll.ts';
+import { type Finished, type TribEvent, warning } from '../../events/events.ts';
 import type { LeftJournal } from '../../move/journal/folder.ts';
 import { isOfPlan, slotsOf } from '../../move/journal/left.ts';
 import { leftJournals } from '../../move/journal/open.ts';
@@ -31,14 +31,14 @@ import type { Address } from '../../protocol/text/addresses.ts';
 import { findNodeAt, unlessFailed } from '../../survey/ask-node.ts';
 import { surveyNow } from '../../survey/survey.ts';
 import { surveyAfterElections } from '../failovers/elections.ts';
-import { withNewcomers } from '../newcomers.ts';
+import { withNewcomers } from '../joining-nodes.ts';
 import { runPlan } from '../run-plan.ts';
 import { surveySettled } from '../settle.ts';
 import { confirmRequest } from './confirm.ts';
 import { checkCreated } from './created.ts';
 import { recoveryOf } from './earlier-failures.ts';
-import type { FollowedRun } from './earlier-run.ts';
-import { afterRepair, followEarlier, onlyRepaired, runAfterEarlier } from './earlier-run.ts';
+import type { FollowedRun } from './recover-first.ts';
+import { afterRepair, followEarlier, onlyRepaired, runAfterEarlier } from './recover-first.ts';
 
 interface Resuming {
   /** Further addresses of the nodes, if those in the plan no longer lead to them. */

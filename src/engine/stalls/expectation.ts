@@ -2,7 +2,7 @@
 
 import { nameOfNode, nodeById, type Topology } from '../../cluster/model/topology.ts';
 import { migrationsIn } from '../../cluster/slots/migrations.ts';
-import type { RequestWatcher } from '../../context/jobs/lease.ts';
+import type { RequestWatcher } from '../../jobs/lease.ts';
 import { followFailovers } from '../../plan/follow-failovers.ts';
 import type { Plan } from '../../plan/plan.ts';
 import { stepsOf } from '../../plan/steps/kinds.ts';

@@ -2,8 +2,8 @@
 
 import { ifFailed } from '../../client/command.ts';
 import { nodeById, type Topology } from '../../cluster/model/topology.ts';
-import type { TribEvent } from '../../context/events.ts';
-import { nameOfEnds } from '../../context/events.ts';
+import type { TribEvent } from '../../events/events.ts';
+import { nameOfEnds } from '../../events/events.ts';
 import type { MoveContext } from '../../move/context.ts';
 import { slotMoved } from '../../move/journal/count.ts';
 import { followFailovers } from '../../plan/follow-failovers.ts';

@@ -1,12 +1,10 @@
 /**
- * Decides whether clients have deleted the sampled keys that are missing right after an atomic migration. A cleanup job
- * can delete many of them at once and then end, so only the commands that the servers have counted can show it.
+ * Counts the commands that can have deleted the sampled keys that are missing right after an atomic migration. A cleanup
+ * job can delete many of them at once and then end, so only the commands that the servers have counted can show it.
  */
 
 import type { NodeClient } from '../../client/node-client.ts';
-import { keySlot } from '../../protocol/slots/key-slot.ts';
 import type { InfoFields } from '../../protocol/text/info.ts';
-import type { SeenKey } from '../../survey/key-presence.ts';
 import {
   areContinuous,
   askRemovals,
@@ -14,9 +12,6 @@ import {
   importCallsBetween,
   type Removals,
 } from '../../survey/removals.ts';
-
-/** A DEL explains at most this many keys, so that a single one cannot hide the loss of a large slot. */
-const maxKeysOfCall = 1000;
 
 /** The INFO of both masters, with the statistics of commands. It is empty if a master has not answered. */
 export type Infos = Readonly<Record<'source' | 'target', InfoFields>>;
@@ -43,18 +38,4 @@ export async function askDeletions(
     counted: Math.max(0, onSource) + Math.max(0, onTarget),
     isBound: ofSource.isBound && ofTarget.isBound,
   };
-}
-
-/** True if these calls can have removed the missing keys. `rate`: the sample's share of all keys. Pure. */
-export function canExplain(
-  { counted, isBound }: Removals,
-  missing: readonly SeenKey[],
-  rate: number,
-): boolean {
-  // The missing keys are scaled up to all keys, and halved to allow for sampling error.
-  const estimated = Math.max(missing.length, missing.length / rate / 2);
-  if (isBound) return estimated <= counted;
-  // One command reaches only one slot.
-  const slots = new Set(missing.map(({ key }) => keySlot(key.latin1Slice())));
-  return slots.size <= counted && estimated <= counted * maxKeysOfCall;
 }

@@ -1,10 +1,10 @@
 /** Updates the records of atomic migrations whose end this run will not see. */
 
-import { doubtWarning } from '../../context/events.ts';
+import { doubtWarning } from '../../events/events.ts';
+import { describeUnseenEnd } from '../../losses/words/failures.ts';
 import type { MoveSlots } from '../../plan/steps/move-slots.ts';
 import type { SlotSet } from '../../protocol/slots/slot-set.ts';
 import type { MoveContext } from '../context.ts';
-import { describeUnseenEnd } from '../verdict/words.ts';
 
 /** For a run that stops. Leaves out targets that were replaced: the verdict on their keys covers them. */
 export function leaveHandOvers({ journal, learned, emit }: MoveContext): void {

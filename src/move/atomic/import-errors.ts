@@ -3,8 +3,8 @@
  * each of them in unexpected_error_replies.
  */
 
-import { KeysDropped } from '../../context/guards/stops.ts';
 import { withFlag } from '../../core/advice.ts';
+import { KeysDropped } from '../../guards/stops.ts';
 import { formatRanges, type SlotRange } from '../../protocol/slots/slot-set.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import { type InfoFields, infoNumber, parseInfo } from '../../protocol/text/info.ts';

@@ -6,8 +6,8 @@
 
 import { ifFailed } from '../../client/command.ts';
 import type { Context } from '../../context/context.ts';
-import { stallLimit } from '../../context/data-wait/wait.ts';
 import { sumOf } from '../../core/collections.ts';
+import { stallLimit } from '../../data-wait/wait.ts';
 import { parseClients } from '../../protocol/text/client-list.ts';
 import { allowanceIn } from '../../protocol/text/data-work.ts';
 import type { InfoFields } from '../../protocol/text/info.ts';

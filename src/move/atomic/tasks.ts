@@ -7,9 +7,9 @@
 import type { NodeClient } from '../../client/node-client.ts';
 import { isFailing } from '../../cluster/model/merge.ts';
 import { type StepContext, waitFor } from '../../context/context.ts';
-import { note } from '../../context/events.ts';
 import { advice, say } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
+import { note } from '../../events/events.ts';
 import { formatRanges, SlotSet } from '../../protocol/slots/slot-set.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import { type InfoFields, parseInfo } from '../../protocol/text/info.ts';

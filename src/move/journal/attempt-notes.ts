@@ -1,9 +1,9 @@
 /** Adds to the state of a journal what only this run knows about its attempts. None of it is written to the journal. */
 
+import type { Damage, MoveAttempt } from '../../losses/evidence/records.ts';
+import type { SlotsView } from '../../losses/evidence/state.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import { MasterNotes } from './master-notes.ts';
-import type { Damage, MoveAttempt } from './records.ts';
-import type { SlotsView } from './state.ts';
 
 export class AttemptNotes extends MasterNotes {
   readonly #restorableIds = new Set<string>();

@@ -4,6 +4,7 @@ import { ifFailed } from '../../client/command.ts';
 import type { NodeClient } from '../../client/node-client.ts';
 import type { Context } from '../../context/context.ts';
 import { within } from '../../core/clock.ts';
+import type { MoveAttempt, ServerStats } from '../../losses/evidence/records.ts';
 import type { MoveSlots } from '../../plan/steps/move-slots.ts';
 import type { NodeRef } from '../../plan/steps/step-kind.ts';
 import { readingOf } from '../../protocol/text/history.ts';
@@ -11,7 +12,6 @@ import { type InfoFields, parseInfo } from '../../protocol/text/info.ts';
 import { askSettings } from '../../survey/ask-settings.ts';
 import { fetchNodes, replicasIn } from '../../survey/cluster-nodes.ts';
 import { askInfo, countersOf, fullInfo, transfersOf } from '../../survey/removals.ts';
-import type { MoveAttempt, ServerStats } from './records.ts';
 
 /** Timeout for the INFO of a replica: one that hangs must not delay the move. */
 const replicasWithinMs = 200;

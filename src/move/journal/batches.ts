@@ -1,6 +1,7 @@
 /** Reads the batches that an attempt has sent with MIGRATE, by joining their records. */
+
+import type { Batch, JournalKey, MoveAttempt } from '../../losses/evidence/records.ts';
 import { type Answered, type Begun, parseCopies, readRecords, type StoredBatches } from './batch-records.ts';
-import type { Batch, JournalKey, MoveAttempt } from './records.ts';
 
 interface Merged extends Begun, Answered, Pick<Batch, 'begunMs' | 'answeredMs'> {}
 

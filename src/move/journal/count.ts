@@ -1,14 +1,14 @@
 /** Counts the keys of a move on its source, and records them in the journal before any of them is sent. */
 
-import type { TribEvent } from '../../context/events.ts';
 import { sumOf } from '../../core/collections.ts';
+import type { TribEvent } from '../../events/events.ts';
+import type { MoveAttempt, SlotRecord } from '../../losses/evidence/records.ts';
 import type { MoveSlots } from '../../plan/steps/move-slots.ts';
 import { countKeysBySlot } from '../../survey/slot-keys.ts';
 import type { MoveContext } from '../context.ts';
 import type { Ends } from '../ends.ts';
 import { isTaken, type SlotState } from '../protocol.ts';
 import { beginAttempt } from './attempt.ts';
-import type { MoveAttempt, SlotRecord } from './records.ts';
 
 interface Counted {
   readonly attempt: MoveAttempt;

@@ -23,9 +23,15 @@ import { systemClock } from '../../core/clock.ts';
 import { unlessSystemError } from '../../core/expected-errors.ts';
 import { renameFile } from '../../core/platform/files.ts';
 import { startIdOf, stillRuns } from '../../core/platform/processes.ts';
+import type { Found } from '../../losses/evidence/records.ts';
+import {
+  attemptsIn,
+  type JournalRecord,
+  type MoveAttempt,
+  membersOf,
+  recordSchema,
+} from '../../losses/evidence/records.ts';
 import { parseLine } from './record-file.ts';
-import type { Found } from './records.ts';
-import { attemptsIn, type JournalRecord, type MoveAttempt, membersOf, recordSchema } from './records.ts';
 
 /** What a run that has ended has left behind. */
 export interface LeftJournal {

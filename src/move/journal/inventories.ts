@@ -3,6 +3,7 @@
 import { ifFailed } from '../../client/command.ts';
 import type { ClusterNode, Topology } from '../../cluster/model/topology.ts';
 import { nodeById, replicasOf } from '../../cluster/model/topology.ts';
+import type { MasterInventory } from '../../losses/evidence/records.ts';
 import { mastersLeftAlone } from '../../plan/replica-order.ts';
 import type { Step } from '../../plan/steps/kinds.ts';
 import { kindOf, stepsOf } from '../../plan/steps/kinds.ts';
@@ -12,7 +13,6 @@ import { readingOf } from '../../protocol/text/history.ts';
 import type { InfoFields } from '../../protocol/text/info.ts';
 import { hasAppendOnlyFile, infoKeyCount } from '../../protocol/text/info.ts';
 import type { MoveContext } from '../context.ts';
-import type { MasterInventory } from './records.ts';
 
 const answering = { timeoutMs: 1000 };
 

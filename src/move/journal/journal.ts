@@ -6,14 +6,6 @@ import { expectSystemError, unlessSystemError } from '../../core/expected-errors
 import { reasonOf } from '../../core/file-errors.ts';
 import { renameFile } from '../../core/platform/files.ts';
 import { Semaphore } from '../../core/semaphore.ts';
-import type { NodeRef } from '../../plan/plan.ts';
-import type { SlotRange } from '../../protocol/slots/slot-set.ts';
-import { SlotSet } from '../../protocol/slots/slot-set.ts';
-import { isSameRun } from '../../protocol/text/history.ts';
-import { AttemptNotes } from './attempt-notes.ts';
-import type { StoredBatches } from './batch-records.ts';
-import type { BatchesHeader, JournalFolder, LeftJournal } from './folder.ts';
-import { RecordFile, RecordsInMemory } from './record-file.ts';
 import {
   attemptsIn,
   type Batch,
@@ -24,7 +16,15 @@ import {
   type MasterInventory,
   type MoveAttempt,
   type SlotRecord,
-} from './records.ts';
+} from '../../losses/evidence/records.ts';
+import type { NodeRef } from '../../plan/plan.ts';
+import type { SlotRange } from '../../protocol/slots/slot-set.ts';
+import { SlotSet } from '../../protocol/slots/slot-set.ts';
+import { isSameRun } from '../../protocol/text/history.ts';
+import { AttemptNotes } from './attempt-notes.ts';
+import type { StoredBatches } from './batch-records.ts';
+import type { BatchesHeader, JournalFolder, LeftJournal } from './folder.ts';
+import { RecordFile, RecordsInMemory } from './record-file.ts';
 
 interface Storage {
   /** Undefined: the journal is only read. */

@@ -6,6 +6,9 @@ import type { Topology } from '../../cluster/model/topology.ts';
 import { nodeById, slotOwners } from '../../cluster/model/topology.ts';
 import { slotsInDoubt } from '../../cluster/slots/slot-facts.ts';
 import { sumOf } from '../../core/collections.ts';
+import type { MoveAttempt } from '../../losses/evidence/records.ts';
+import { attemptsIn, damageIn } from '../../losses/evidence/records.ts';
+import type { Entry } from '../../losses/evidence/state.ts';
 import type { Plan } from '../../plan/plan.ts';
 import { stepsOf } from '../../plan/steps/kinds.ts';
 import type { NodeRef } from '../../plan/steps/step-kind.ts';
@@ -16,9 +19,6 @@ import { countKeys } from '../../survey/slot-keys.ts';
 import { readBatches } from './batches.ts';
 import type { JournalFolder, LeftJournal } from './folder.ts';
 import { Journal } from './journal.ts';
-import type { MoveAttempt } from './records.ts';
-import { attemptsIn, damageIn } from './records.ts';
-import type { Entry } from './state.ts';
 
 /** Returns the slots that the journal records: of the attempt `attemptId`, or else of all attempts. */
 export function slotsOf({ records }: LeftJournal, attemptId?: string): SlotSet {

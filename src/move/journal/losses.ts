@@ -3,9 +3,9 @@
 import * as v from 'valibot';
 import { type Remedy, remediesOf, type Text } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
+import type { Damage } from '../../losses/evidence/records.ts';
+import { messageSchema, remedySchema } from '../../losses/evidence/stored-advice.ts';
 import type { Plan } from '../../plan/plan.ts';
-import type { Damage } from './records.ts';
-import { messageSchema, remedySchema } from './stored-advice.ts';
 
 export interface ReportedLoss {
   /** False if its run had only doubts. */

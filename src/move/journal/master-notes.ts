@@ -1,9 +1,9 @@
 /** Adds to the state of a journal what only this run knows about its masters. None of it is written to the journal. */
 
+import type { MasterInventory } from '../../losses/evidence/records.ts';
+import { JournalState } from '../../losses/evidence/state.ts';
 import type { NodeRef } from '../../plan/plan.ts';
 import type { ShardChange } from '../../protocol/text/history.ts';
-import type { MasterInventory } from './records.ts';
-import { JournalState } from './state.ts';
 
 export class MasterNotes extends JournalState {
   readonly #earlierTargets: NodeRef[] = [];

@@ -7,9 +7,14 @@ import { join } from 'node:path';
 import * as v from 'valibot';
 import { unlessSystemError } from '../../core/expected-errors.ts';
 import { tryParseJson } from '../../core/schema.ts';
+import {
+  type Damage,
+  damageSchema,
+  inventorySchema,
+  type MasterInventory,
+} from '../../losses/evidence/records.ts';
 import { fieldSchemas } from '../../plan/field-schemas.ts';
 import type { SlotRange } from '../../protocol/slots/slot-set.ts';
-import { type Damage, damageSchema, inventorySchema, type MasterInventory } from './records.ts';
 
 /** How long a record is kept. By then, a server with the default save points has saved many times. */
 const keptForMs = 24 * 3600 * 1000;

@@ -2,15 +2,15 @@
 
 import type { NodeClient } from '../../client/node-client.ts';
 import type { StepContext } from '../../context/context.ts';
-import { warning } from '../../context/events.ts';
 import { byteCount } from '../../core/byte-count.ts';
 import { unavoidable } from '../../core/unavoidable.ts';
+import { warning } from '../../events/events.ts';
+import type { MoveAttempt } from '../../losses/evidence/records.ts';
 import type { MoveSlots } from '../../plan/steps/move-slots.ts';
 import type { SlotSet } from '../../protocol/slots/slot-set.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import { hasAppendOnlyFile } from '../../protocol/text/info.ts';
 import type { Journal } from '../journal/journal.ts';
-import type { MoveAttempt } from '../journal/records.ts';
 import { NotSaved, type Saving, saveTarget } from '../recovery/save-target.ts';
 
 /** With a smaller budget, a target would fork again and again, so it is not asked to save. */

@@ -3,15 +3,16 @@
 import { type Reply, ReplyError } from '../../client/command.ts';
 import type { NodeClient } from '../../client/node-client.ts';
 import type { Context } from '../../context/context.ts';
-import { deletedKeysWarning, type TribEvent } from '../../context/events.ts';
 import { counted } from '../../core/counted.ts';
 import { escapeKey } from '../../core/escape.ts';
+import { keyLines } from '../../core/key-lines.ts';
+import { deletedKeysWarning, type TribEvent } from '../../events/events.ts';
+import type { Leftover } from '../../losses/evidence/records.ts';
 import { nameSlots, SlotSet } from '../../protocol/slots/slot-set.ts';
 import { askPresence, type SeenKey, unseen } from '../../survey/key-presence.ts';
-import { keyLines, type SlotKeys } from '../../transfer/keys-differ.ts';
+import type { SlotKeys } from '../../transfer/keys-differ.ts';
 import { isBroken } from '../../transfer/migrate/migrate.ts';
 import { Journal } from '../journal/journal.ts';
-import type { Leftover } from '../journal/records.ts';
 
 /** What the source shows of a slot. */
 export interface SlotOnSource {

@@ -6,8 +6,9 @@
 import { type Hint, joinText } from '../../core/advice.ts';
 import { groupBy } from '../../core/collections.ts';
 import { TribError } from '../../core/errors.ts';
+import { keyLines } from '../../core/key-lines.ts';
 import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
-import { keyLines, keysOfSlots, type SlotKeys } from '../../transfer/keys-differ.ts';
+import { keysOfSlots, type SlotKeys } from '../../transfer/keys-differ.ts';
 
 /** "differs": source and target have them with different values or times to live. */
 export type WhyStuck = 'differs' | 'too large' | 'skipped';

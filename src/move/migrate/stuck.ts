@@ -11,20 +11,15 @@ import {
   withFlag,
 } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
+import { keyLines } from '../../core/key-lines.ts';
+import type { MoveAttempt } from '../../losses/evidence/records.ts';
 import { formatRanges, SlotSet } from '../../protocol/slots/slot-set.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import { cutOf, hasRestarted } from '../../protocol/text/history.ts';
 import { hasTrait } from '../../protocol/text/releases.ts';
 import { versionOf } from '../../protocol/text/server-replies.ts';
-import {
-  differOnTwoNodes,
-  type KeysDiffer,
-  keyLines,
-  keysOfSlots,
-  type SlotKeys,
-} from '../../transfer/keys-differ.ts';
+import { differOnTwoNodes, type KeysDiffer, keysOfSlots, type SlotKeys } from '../../transfer/keys-differ.ts';
 import type { Ends } from '../ends.ts';
-import type { MoveAttempt } from '../journal/records.ts';
 import {
   allowMore,
   keysSkipped,

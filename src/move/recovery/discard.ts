@@ -3,17 +3,17 @@
 import { ifFailed } from '../../client/command.ts';
 import type { Topology } from '../../cluster/model/topology.ts';
 import type { Context } from '../../context/context.ts';
-import { warning } from '../../context/events.ts';
 import { advice, say } from '../../core/advice.ts';
 import { counted } from '../../core/counted.ts';
+import { warning } from '../../events/events.ts';
 import { nameOfRef } from '../../plan/steps/step-kind.ts';
 import type { KeyCopy } from '../journal/batch-records.ts';
 import { readBatches } from '../journal/batches.ts';
 import type { JournalFolder, LeftJournal } from '../journal/folder.ts';
 import { readJournal } from '../journal/left.ts';
-import { examine } from '../verdict/examine.ts';
-import { byShards, failedAttempts, mastersOf } from '../verdict/observe-target.ts';
-import { Scene } from '../verdict/scene.ts';
+import { examine } from '../observe/examine.ts';
+import { Scene } from '../observe/present-shards.ts';
+import { byShards, failedAttempts, mastersOf } from '../observe/target.ts';
 import { Restorer } from './put-back.ts';
 import { SetAside } from './set-aside.ts';
 

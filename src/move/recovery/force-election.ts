@@ -7,6 +7,7 @@ import { asFailure, type Command, ifFailed, ReplyError } from '../../client/comm
 import type { NodeClient } from '../../client/node-client.ts';
 import { TribError } from '../../core/errors.ts';
 import { poll } from '../../core/poll.ts';
+import { doubtOfElection } from '../../losses/judge/verdict.ts';
 import type { Failover } from '../../plan/steps/failover.ts';
 import { failoverCommand } from '../../plan/steps/failover.ts';
 import { formatRanges, SlotSet } from '../../protocol/slots/slot-set.ts';
@@ -17,7 +18,6 @@ import { hasTrait } from '../../protocol/text/releases.ts';
 import { versionOf } from '../../protocol/text/server-replies.ts';
 import { fetchNodes, fetchOwnNode } from '../../survey/cluster-nodes.ts';
 import type { MoveContext } from '../context.ts';
-import { doubtOfElection } from '../verdict/verdict.ts';
 import { recordVerdicts } from './review.ts';
 
 const answering = { timeoutMs: 500 };

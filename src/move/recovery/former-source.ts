@@ -1,7 +1,7 @@
 /** Guards against the last MIGRATE of a source that a replica has replaced: the target would still restore its keys. */
 
-import { doubtWarning } from '../../context/events.ts';
 import { within } from '../../core/clock.ts';
+import { doubtWarning } from '../../events/events.ts';
 import { nodesOfShard, shardsIn } from '../../plan/shards.ts';
 import { type NodeRef, nameOfRef } from '../../plan/steps/step-kind.ts';
 import { nameSlots, SlotSet } from '../../protocol/slots/slot-set.ts';

@@ -2,7 +2,7 @@
 
 import type { NodeClient } from '../../client/node-client.ts';
 import type { Context } from '../../context/context.ts';
-import { deletedKeysWarning, type TribEvent } from '../../context/events.ts';
+import { deletedKeysWarning, type TribEvent } from '../../events/events.ts';
 import { idsOf } from '../../plan/steps/step-kind.ts';
 import { nameSlots, SlotSet } from '../../protocol/slots/slot-set.ts';
 import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
@@ -10,7 +10,7 @@ import { keepsAllWrites } from '../../protocol/text/history.ts';
 import { countKeysBySlot } from '../../survey/slot-keys.ts';
 import type { MoveContext } from '../context.ts';
 import type { Running } from '../ends.ts';
-import { askChange } from '../verdict/scene.ts';
+import { askChange } from '../observe/present-shards.ts';
 
 /**
  * Warns if the owner has served slots while some of their keys were on the holder. `reopened`: slots that were not

@@ -1,12 +1,12 @@
 /** Finds the failures that a journal cannot judge, because it ends before their target got its slots. Pure. */
 
 import { nodeById, type Topology } from '../../cluster/model/topology.ts';
+import { attemptsIn, damageIn, inventoriesIn } from '../../losses/evidence/records.ts';
+import type { FailureVerdict } from '../../losses/judge/verdict.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import { isSameRun } from '../../protocol/text/history.ts';
 import type { LeftJournal } from '../journal/folder.ts';
 import { slotsOf } from '../journal/left.ts';
-import { attemptsIn, damageIn, inventoriesIn } from '../journal/records.ts';
-import type { FailureVerdict } from '../verdict/verdict.ts';
 
 /** Returns a doubt for each master of the plan that has restarted or was replaced, and has slots that no record covers. */
 export function doubtsOfIncomplete(journals: readonly LeftJournal[], topology: Topology): FailureVerdict[] {

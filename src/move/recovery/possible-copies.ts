@@ -6,6 +6,8 @@
 import type { NodeClient } from '../../client/node-client.ts';
 import { type HiddenKeys, mayHaveLoadedKeys, mayHaveOldData } from '../../cluster/slots/old-copies.ts';
 import { inChunks, sumOf } from '../../core/collections.ts';
+import type { MoveAttempt } from '../../losses/evidence/records.ts';
+import type { SlotsView } from '../../losses/evidence/state.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import { cutOf, isSameRun, replicationIdOf } from '../../protocol/text/history.ts';
 import type { InfoFields } from '../../protocol/text/info.ts';
@@ -13,8 +15,6 @@ import { commandStats } from '../../protocol/text/info.ts';
 import type { NodeLine } from '../../protocol/text/nodes.ts';
 import { askInfo, transfersOf } from '../../survey/removals.ts';
 import { countKeysBySlot, keysIn, listKeys } from '../../survey/slot-keys.ts';
-import type { MoveAttempt } from '../journal/records.ts';
-import type { SlotsView } from '../journal/state.ts';
 
 const keysAtOnce = 1000;
 

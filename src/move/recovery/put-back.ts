@@ -1,20 +1,20 @@
 /** Puts lost keys back from the copies in the journal, and sets the other copies aside. Overwrites nothing. */
 
 import { ReplyError } from '../../client/command.ts';
-import { deletedKeysWarning, note, warning } from '../../context/events.ts';
 import { advice, say, type Text } from '../../core/advice.ts';
 import { counted } from '../../core/counted.ts';
 import { expectSystemError } from '../../core/expected-errors.ts';
+import { deletedKeysWarning, note, warning } from '../../events/events.ts';
+import type { Batch } from '../../losses/evidence/records.ts';
+import type { CopyUse } from '../../losses/judge/batches.ts';
 import { nameOfRef } from '../../plan/steps/step-kind.ts';
 import { nameSlots, SlotSet } from '../../protocol/slots/slot-set.ts';
 import { isBusyKeyError } from '../../protocol/text/server-replies.ts';
 import type { MoveContext } from '../context.ts';
 import type { KeyCopy } from '../journal/batch-records.ts';
-import type { Batch } from '../journal/records.ts';
+import type { CopyPlace, UseCopies } from '../observe/examine.ts';
+import type { Scene } from '../observe/present-shards.ts';
 import { refuseAny } from '../slot-commands.ts';
-import type { CopyPlace, UseCopies } from '../verdict/examine.ts';
-import type { CopyUse } from '../verdict/judge-batches.ts';
-import type { Scene } from '../verdict/scene.ts';
 import { SetAside } from './set-aside.ts';
 
 type Restoring = Pick<MoveContext, 'journal' | 'clock' | 'random' | 'emit'>;

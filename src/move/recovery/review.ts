@@ -6,7 +6,11 @@
 
 import { ifFailed } from '../../client/command.ts';
 import type { Topology } from '../../cluster/model/topology.ts';
-import { doubtWarning, warning } from '../../context/events.ts';
+import { doubtWarning, warning } from '../../events/events.ts';
+import type { HandOver, MoveAttempt } from '../../losses/evidence/records.ts';
+import { assess, looksLikeCleanRestart } from '../../losses/judge/assess.ts';
+import type { FailureVerdict } from '../../losses/judge/verdict.ts';
+import { copyFilesNow, inWords } from '../../losses/words/failures.ts';
 import { nameOfRef } from '../../plan/steps/step-kind.ts';
 import { rangesOf, SlotSet } from '../../protocol/slots/slot-set.ts';
 import { hasRestarted, keepsAllWrites, readingOf, runIdOf } from '../../protocol/text/history.ts';
@@ -17,14 +21,11 @@ import { EndChanged } from '../ends.ts';
 import type { Masters } from '../journal/attempt.ts';
 import { beginAttempt } from '../journal/attempt.ts';
 import type { Journal } from '../journal/journal.ts';
-import type { HandOver, MoveAttempt } from '../journal/records.ts';
-import type { SlotState } from '../protocol.ts';
-import { isTaken } from '../protocol.ts';
-import { assess, looksLikeCleanRestart } from '../verdict/assess.ts';
-import { examine } from '../verdict/examine.ts';
-import { observeMaster } from '../verdict/observe-master.ts';
-import { observeMigration } from '../verdict/observe-migration.ts';
-import { observeOwners } from '../verdict/observe-owners.ts';
+import { examine } from '../observe/examine.ts';
+import { observeMaster } from '../observe/master.ts';
+import { observeMigration } from '../observe/migration.ts';
+import { observeOwners } from '../observe/owners.ts';
+import { Scene } from '../observe/present-shards.ts';
 import {
   byShards,
   failedAttempts,
@@ -33,10 +34,9 @@ import {
   lacksCopies,
   mastersOf,
   observeTarget,
-} from '../verdict/observe-target.ts';
-import { Scene } from '../verdict/scene.ts';
-import type { FailureVerdict } from '../verdict/verdict.ts';
-import { copyFilesNow, inWords } from '../verdict/words.ts';
+} from '../observe/target.ts';
+import type { SlotState } from '../protocol.ts';
+import { isTaken } from '../protocol.ts';
 import { Restorer } from './put-back.ts';
 
 const answering = { timeoutMs: 1000 };

@@ -10,9 +10,9 @@ import { nameSlots, SlotSet } from '../../protocol/slots/slot-set.ts';
 import type { MoveContext } from '../context.ts';
 import type { Ends } from '../ends.ts';
 import { liveReplicaIn, outrankFormerTarget } from '../epochs.ts';
+import { findServed } from '../observe/migration.ts';
 import type { SlotState, Views } from '../protocol.ts';
 import { MoveStopped } from '../stop.ts';
-import { findServed } from '../verdict/observe-migration.ts';
 
 /** Throws a TribError ("unsafe") if a replaced target still serves slots that the source owns too. */
 export async function refuseWhileFormerServes(

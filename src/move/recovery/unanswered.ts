@@ -3,7 +3,8 @@
 import { mastersOf, nodeById, type Topology } from '../../cluster/model/topology.ts';
 import { openSlotsOf } from '../../cluster/slots/replica-slots.ts';
 import type { Context } from '../../context/context.ts';
-import { deletedKeysWarning, type TribEvent } from '../../context/events.ts';
+import { deletedKeysWarning, type TribEvent } from '../../events/events.ts';
+import type { MoveAttempt } from '../../losses/evidence/records.ts';
 import type { Plan } from '../../plan/plan.ts';
 import { nameSlots, SlotSet } from '../../protocol/slots/slot-set.ts';
 import { isSameRun } from '../../protocol/text/history.ts';
@@ -13,7 +14,6 @@ import { readBatches } from '../journal/batches.ts';
 import type { Journal } from '../journal/journal.ts';
 import { readJournal } from '../journal/left.ts';
 import { folderOf, leftJournals } from '../journal/open.ts';
-import type { MoveAttempt } from '../journal/records.ts';
 
 /**
  * Warns of open slots with a MIGRATE that has no reply in the journal: both masters may have its keys. Call it before

@@ -6,8 +6,10 @@
 import type { ClientPool } from '../../client/pool.ts';
 import { type ClusterNode, nodeById, type Topology } from '../../cluster/model/topology.ts';
 import type { Context } from '../../context/context.ts';
-import { note, restartNote, type TribEvent, warning } from '../../context/events.ts';
 import { sumOf } from '../../core/collections.ts';
+import { note, restartNote, type TribEvent, warning } from '../../events/events.ts';
+import type { MasterInventory } from '../../losses/evidence/records.ts';
+import { copyFilesOfSources } from '../../losses/words/failures.ts';
 import { emptiedShards } from '../../plan/hold-followers.ts';
 import { operationTraits } from '../../plan/operation-traits.ts';
 import { type Plan, skipsSave } from '../../plan/plan.ts';
@@ -21,9 +23,7 @@ import { countKeys } from '../../survey/slot-keys.ts';
 import type { LeftJournal } from '../journal/folder.ts';
 import type { Journal } from '../journal/journal.ts';
 import { blockedByUnfinished, journalDirOf } from '../journal/open.ts';
-import type { MasterInventory } from '../journal/records.ts';
 import { type Unsaved, UnsavedFolder } from '../journal/unsaved.ts';
-import { copyFilesOfSources } from '../verdict/words.ts';
 import { recordVerdicts } from './review.ts';
 
 /**

@@ -1,11 +1,11 @@
 /** Waits for a packet on the cluster bus that a change of slots relies on. */
 
 import type { Peer } from '../../client/peer.ts';
-import { introduce, type Means } from '../../context/meets.ts';
 import { TribError } from '../../core/errors.ts';
 import { type Attempt, poll } from '../../core/poll.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import type { NodeLine } from '../../protocol/text/nodes.ts';
+import { introduce, type Means } from '../../routines/meets.ts';
 import { fetchNodes } from '../../survey/cluster-nodes.ts';
 
 /** A packet follows within a tenth of a second after CLUSTER MEET; repeat the command in case one was lost. */

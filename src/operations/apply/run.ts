@@ -1,10 +1,10 @@
 /** Executes a saved plan, or what is left of it, with the present masters of the cluster. */
 
-import type { TribEvent } from '../../context/events.ts';
 import type { OperationOptions } from '../../context/options.ts';
 import { runSavedPlan } from '../../engine/requests/saved-plan.ts';
 import { type WaitForNodesOptions, waitForNodes } from '../../engine/wait-for-nodes.ts';
 import { membersOf, withContext } from '../../engine/with-context.ts';
+import type { TribEvent } from '../../events/events.ts';
 import { nodesInPlan } from '../../plan/assess.ts';
 import type { Plan } from '../../plan/plan.ts';
 import { stepsOf } from '../../plan/steps/kinds.ts';

@@ -16,7 +16,6 @@ import { findProblems } from '../../cluster/findings/health.ts';
 import { nameOfNode, slotHolders, slotOwners, type Topology } from '../../cluster/model/topology.ts';
 import { memoryOf } from '../../cluster/settings/memory.ts';
 import type { Context } from '../../context/context.ts';
-import { type Finished, finishedWithoutMoves, type TribEvent, warning } from '../../context/events.ts';
 import type { SeededOptions } from '../../context/options.ts';
 import { advice, hintText, joinText, orWithFlag, say } from '../../core/advice.ts';
 import { allOrStop } from '../../core/all-ended.ts';
@@ -26,6 +25,7 @@ import { TribError } from '../../core/errors.ts';
 import { isDeclined } from '../../engine/approval.ts';
 import { surveySettled } from '../../engine/settle.ts';
 import { withContext } from '../../engine/with-context.ts';
+import { type Finished, finishedWithoutMoves, type TribEvent, warning } from '../../events/events.ts';
 import {
   type BackupFile,
   type BackupManifest,

@@ -11,10 +11,10 @@ import { nodeById, type Topology, viewsOf } from '../../cluster/model/topology.t
 import { openSlotsIn } from '../../cluster/slots/open-slots.ts';
 import { answeringMasters, misplacedKeys } from '../../cluster/slots/slot-facts.ts';
 import type { Context } from '../../context/context.ts';
-import { runningJobs } from '../../context/jobs/running-jobs.ts';
 import { delay } from '../../core/clock.ts';
 import { filterAsync } from '../../core/collections.ts';
 import { severities } from '../../core/severity.ts';
+import { runningJobs } from '../../jobs/running-jobs.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import type { Address } from '../../protocol/text/addresses.ts';
 import { announcedFaults } from '../../survey/announced-address.ts';

@@ -2,9 +2,9 @@
 
 import { hasErrors } from '../../cluster/findings/health.ts';
 import { type Context, stillWaiting } from '../../context/context.ts';
-import { finishedWithoutMoves, type TribEvent } from '../../context/events.ts';
 import { poll } from '../../core/poll.ts';
 import { withoutFullStop } from '../../core/sentence.ts';
+import { finishedWithoutMoves, type TribEvent } from '../../events/events.ts';
 import type { Address } from '../../protocol/text/addresses.ts';
 import { findGroupProblems, mayPass } from '../../sentinel/health.ts';
 import { surveyGroup } from '../../survey/sentinels.ts';

@@ -6,10 +6,10 @@
 import { remedyLines } from '../../cli/views/check-lines.ts';
 import type { EventOf, Output } from '../../cli/views/output.ts';
 import { ownersIn, type SlotReport } from '../../cluster/slots/slot-report.ts';
-import { describeJob } from '../../context/jobs/job-text.ts';
 import { systemClock } from '../../core/clock.ts';
 import { groupBy } from '../../core/collections.ts';
 import { counted } from '../../core/counted.ts';
+import { describeJob } from '../../jobs/job-text.ts';
 import { listRanges, rangesOf } from '../../protocol/slots/slot-set.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 

@@ -4,9 +4,9 @@ import { isProfileName } from '../../cli/profiles/word.ts';
 import type { Session } from '../../cli/session.ts';
 import { writeWarning } from '../../cli/views/marks.ts';
 import { CertificateExpired } from '../../client/tls.ts';
-import type { TribEvent } from '../../context/events.ts';
 import { systemClock } from '../../core/clock.ts';
 import { TribError } from '../../core/errors.ts';
+import type { TribEvent } from '../../events/events.ts';
 import { metricsText } from './metrics.ts';
 
 /** Passes the events of a check on, and prints its metrics at the end, also if no node has answered. */

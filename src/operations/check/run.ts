@@ -17,10 +17,10 @@ import {
 } from '../../cluster/slots/slot-facts.ts';
 import { reportSlots } from '../../cluster/slots/slot-report.ts';
 import type { Context } from '../../context/context.ts';
-import { finishedWithoutMoves, type TribEvent, warning } from '../../context/events.ts';
-import { movingSlots } from '../../context/jobs/moving-slots.ts';
 import type { ZonedOptions } from '../../context/options.ts';
 import { withContext, withoutWaiting } from '../../engine/with-context.ts';
+import { finishedWithoutMoves, type TribEvent, warning } from '../../events/events.ts';
+import { movingSlots } from '../../jobs/moving-slots.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import { surveyGroup } from '../../survey/sentinels.ts';
 import { withZonesOfSilent } from '../../survey/shards.ts';

@@ -1,9 +1,9 @@
 /** How `trib config` and `trib acl` treat nodes that are down or refuse the login. */
 
 import { type ClusterNode, namesOf } from '../../cluster/model/topology.ts';
-import { type TribEvent, warning } from '../../context/events.ts';
 import { say, type Text } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
+import { type TribEvent, warning } from '../../events/events.ts';
 
 export interface OutageOptions {
   /** Change the other nodes if some are down or refuse the login. */

@@ -3,13 +3,13 @@
 import type { ClusterNode, Topology } from '../../cluster/model/topology.ts';
 import { seedsOf } from '../../cluster/remedies/remedy.ts';
 import { diffSettings } from '../../cluster/settings/setup-diff.ts';
-import { finishedWithoutMoves, type TribEvent, unchanged } from '../../context/events.ts';
 import type { SeededOptions } from '../../context/options.ts';
 import { advice, say } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
 import { outsiderWarnings, refuseSecondCluster } from '../../engine/listed-outsiders.ts';
 import { runPlan } from '../../engine/run-plan.ts';
 import { membersOf, withContext } from '../../engine/with-context.ts';
+import { finishedWithoutMoves, type TribEvent, unchanged } from '../../events/events.ts';
 import { canonicalName, isSecretSetting } from '../../protocol/text/directives.ts';
 import { partsForSetting, requireSetups, surveySetups } from '../../survey/setups.ts';
 import { survey } from '../../survey/survey.ts';

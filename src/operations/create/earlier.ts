@@ -3,9 +3,9 @@
 import type { Topology } from '../../cluster/model/topology.ts';
 import { viewsOf } from '../../cluster/model/topology.ts';
 import { type Context, withOptions } from '../../context/context.ts';
-import type { Finished, TribEvent } from '../../context/events.ts';
-import type { Repeatable, Start } from '../../engine/requests/take-up.ts';
-import { takeUpEarlier } from '../../engine/requests/take-up.ts';
+import type { Repeatable, Start } from '../../engine/requests/resume-earlier.ts';
+import { takeUpEarlier } from '../../engine/requests/resume-earlier.ts';
+import type { Finished, TribEvent } from '../../events/events.ts';
 import { withNewIds } from '../../plan/after-wipe.ts';
 import type { Plan } from '../../plan/plan.ts';
 import { stepsOf } from '../../plan/steps/kinds.ts';

@@ -2,8 +2,8 @@
 
 import { lineWithAccess } from '../../cli/access/advised-access.ts';
 import type { Session } from '../../cli/session.ts';
-import type { TribEvent } from '../../context/events.ts';
 import { type AdvisedCommand, advice } from '../../core/advice.ts';
+import type { TribEvent } from '../../events/events.ts';
 import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
 
 /** Returns an operation that prints the next steps after `operation` has created a cluster. */

@@ -2,12 +2,12 @@
 
 import type { Topology } from '../../cluster/model/topology.ts';
 import type { Context } from '../../context/context.ts';
-import type { TribEvent } from '../../context/events.ts';
 import type { OperationOptions } from '../../context/options.ts';
 import { TribError } from '../../core/errors.ts';
 import { seededRandom } from '../../core/random.ts';
 import { type WaitForNodesOptions, waitForNodes } from '../../engine/wait-for-nodes.ts';
 import { withContext } from '../../engine/with-context.ts';
+import type { TribEvent } from '../../events/events.ts';
 import { asWiped } from '../../plan/after-wipe.ts';
 import type { Address } from '../../protocol/text/addresses.ts';
 import { askSettings } from '../../survey/ask-settings.ts';

@@ -12,22 +12,22 @@ import {
 } from '../../cluster/model/topology.ts';
 import { seedsOf } from '../../cluster/remedies/remedy.ts';
 import type { Context } from '../../context/context.ts';
-import { type TribEvent, unchanged, warning } from '../../context/events.ts';
-import { inTurn } from '../../context/jobs/take-turns.ts';
 import type { SeededOptions } from '../../context/options.ts';
 import { advice, say } from '../../core/advice.ts';
 import { counted } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
 import { quotedInput } from '../../core/secrets.ts';
-import { nothingLeftOf, runRequest } from '../../engine/requests/run-request.ts';
 import {
   refuseReplacedSource,
   type Start,
   successorOf,
   takeUpEarlier,
-} from '../../engine/requests/take-up.ts';
+} from '../../engine/requests/resume-earlier.ts';
+import { nothingLeftOf, runRequest } from '../../engine/requests/run-request.ts';
 import { surveySettled } from '../../engine/settle.ts';
+import { inTurn } from '../../engine/take-turns.ts';
 import { withContext } from '../../engine/with-context.ts';
+import { type TribEvent, unchanged, warning } from '../../events/events.ts';
 import { stepsOf } from '../../plan/steps/kinds.ts';
 import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
 import { planOrExplain } from '../../survey/explain-node.ts';

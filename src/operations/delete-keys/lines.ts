@@ -7,9 +7,9 @@ import type { EventOf, Output } from '../../cli/views/output.ts';
 import { capital } from '../../cli/views/terminal/text.ts';
 import { advice, say, type Text } from '../../core/advice.ts';
 import { counted } from '../../core/counted.ts';
+import { keyLines } from '../../core/key-lines.ts';
 import { describeStep, type Plan } from '../../plan/plan.ts';
 import { stepsOf } from '../../plan/steps/kinds.ts';
-import { keyLines } from '../../transfer/keys-differ.ts';
 
 export const output: Output = {
   pipe: {

@@ -1,7 +1,6 @@
 /** Counts the keys that match a pattern, and deletes them by a plan. */
 import { answeringNodes } from '../../cluster/model/topology.ts';
 import type { Context } from '../../context/context.ts';
-import { note, type TribEvent, unchanged, warning } from '../../context/events.ts';
 import type { SeededOptions } from '../../context/options.ts';
 import { counted } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
@@ -10,6 +9,7 @@ import { foreign } from '../../core/secrets.ts';
 import { runPlan } from '../../engine/run-plan.ts';
 import { surveySettled } from '../../engine/settle.ts';
 import { withContext } from '../../engine/with-context.ts';
+import { note, type TribEvent, unchanged, warning } from '../../events/events.ts';
 import { defaultMoveOptions, plainPlan, refTo } from '../../plan/plan.ts';
 import type { DeleteKeys } from '../../plan/steps/delete-keys.ts';
 import { masterNamed } from '../../survey/named-node.ts';

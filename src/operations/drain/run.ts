@@ -2,12 +2,12 @@
 
 import type { ClientPool } from '../../client/pool.ts';
 import { nameOfId, nameOfNode, nodeById, replicasOf, type Topology } from '../../cluster/model/topology.ts';
-import { note, type TribEvent, warning } from '../../context/events.ts';
 import type { SeededOptions } from '../../context/options.ts';
+import { refuseReplacedSource, takeUpEarlier } from '../../engine/requests/resume-earlier.ts';
 import { nothingLeftOf, runRequest } from '../../engine/requests/run-request.ts';
-import { refuseReplacedSource, takeUpEarlier } from '../../engine/requests/take-up.ts';
 import { surveySettled } from '../../engine/settle.ts';
 import { withContext } from '../../engine/with-context.ts';
+import { note, type TribEvent, warning } from '../../events/events.ts';
 import { hasMovedAll } from '../../plan/earlier/half-done.ts';
 import { nameOfRef, type Plan } from '../../plan/plan.ts';
 import { stepsOf } from '../../plan/steps/kinds.ts';

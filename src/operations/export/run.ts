@@ -8,10 +8,10 @@ import {
   nodeById,
   type Topology,
 } from '../../cluster/model/topology.ts';
-import { finishedWithoutMoves, type TribEvent, warning } from '../../context/events.ts';
 import type { SeededOptions } from '../../context/options.ts';
 import { surveySettled } from '../../engine/settle.ts';
 import { withContext } from '../../engine/with-context.ts';
+import { finishedWithoutMoves, type TribEvent, warning } from '../../events/events.ts';
 import { layoutOf } from './plan.ts';
 
 export type ExportOptions = SeededOptions;

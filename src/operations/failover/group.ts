@@ -1,8 +1,8 @@
 /** Plans the promotion of a replica that Sentinels watch, and runs the plan. */
 
 import { type Context, withOptions } from '../../context/context.ts';
-import { note, type TribEvent, warning } from '../../context/events.ts';
 import { runPlan } from '../../engine/run-plan.ts';
+import { note, type TribEvent, warning } from '../../events/events.ts';
 import { type NodeRef, plainPlan } from '../../plan/plan.ts';
 import type { SentinelFailover } from '../../plan/steps/sentinel-failover.ts';
 import { type Address, parseAddress } from '../../protocol/text/addresses.ts';

@@ -7,10 +7,10 @@ import { type ClusterNode, nameOfNode, nodeById, type Topology } from '../../clu
 import { seedsOf } from '../../cluster/remedies/remedy.ts';
 import { openSlotsOf } from '../../cluster/slots/replica-slots.ts';
 import type { Context } from '../../context/context.ts';
-import { type TribEvent, warningIfAccepted } from '../../context/events.ts';
-import { runningJobs } from '../../context/jobs/running-jobs.ts';
 import { advice, say } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
+import { type TribEvent, warningIfAccepted } from '../../events/events.ts';
+import { runningJobs } from '../../jobs/running-jobs.ts';
 import type { Plan } from '../../plan/plan.ts';
 import { stepsOf } from '../../plan/steps/kinds.ts';
 import { nameSlots, SlotSet } from '../../protocol/slots/slot-set.ts';

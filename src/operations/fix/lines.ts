@@ -11,10 +11,10 @@ import { nameOfNode } from '../../cluster/model/topology.ts';
 import { joinText } from '../../core/advice.ts';
 import { sumOf } from '../../core/collections.ts';
 import { counted } from '../../core/counted.ts';
+import { keyLines } from '../../core/key-lines.ts';
 import type { Step } from '../../plan/plan.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
-import { keyLines } from '../../transfer/keys-differ.ts';
 import { slotReportLines } from '../check/lines.ts';
 
 export const output: Output = {

@@ -4,11 +4,11 @@ import { nameOfId, nameOfNode, type Topology } from '../../cluster/model/topolog
 import { migrationsIn } from '../../cluster/slots/migrations.ts';
 import { openSlotsOf } from '../../cluster/slots/replica-slots.ts';
 import { answeringMasters, claimantsBySlot, slotsInDoubt } from '../../cluster/slots/slot-facts.ts';
-import type { JobContext } from '../../context/jobs/job.ts';
-import { describeJob } from '../../context/jobs/job-text.ts';
-import { findMovers, type Mover } from '../../context/jobs/other-tools.ts';
-import { otherSlotJobs } from '../../context/jobs/refuse-beside-jobs.ts';
-import { hasSilentJob } from '../../context/jobs/running-jobs.ts';
+import type { JobContext } from '../../jobs/job.ts';
+import { describeJob } from '../../jobs/job-text.ts';
+import { findMovers, type Mover } from '../../jobs/other-tools.ts';
+import { otherSlotJobs } from '../../jobs/refuse-beside-jobs.ts';
+import { hasSilentJob } from '../../jobs/running-jobs.ts';
 import { formatRanges, SlotSet } from '../../protocol/slots/slot-set.ts';
 
 export interface ExternalMigrations {

@@ -7,10 +7,10 @@ import { planRecovery } from '../../cluster/outages/recovery.ts';
 import { isPropagating } from '../../cluster/slots/disagreement.ts';
 import { slotsInDoubt } from '../../cluster/slots/slot-facts.ts';
 import type { Context } from '../../context/context.ts';
-import { DataWait, joinLimit } from '../../context/data-wait/wait.ts';
-import { type Worker, workersIn } from '../../context/data-wait/workers.ts';
 import { advice, say } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
+import { DataWait, joinLimit } from '../../data-wait/wait.ts';
+import { type Worker, workersIn } from '../../data-wait/workers.ts';
 import { recoverySteps } from './plan-recovery.ts';
 
 /** True while shards lack their masters, or nodes their links. */

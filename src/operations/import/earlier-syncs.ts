@@ -1,8 +1,8 @@
 /** Keeps a sync from deleting the keys that an import has moved, because the source no longer has them. */
 import { SavedPlans } from '../../cli/runs/saved-plans.ts';
-import { note, type TribEvent, warning } from '../../context/events.ts';
 import { TribError } from '../../core/errors.ts';
 import { reasonOf } from '../../core/file-errors.ts';
+import { note, type TribEvent, warning } from '../../events/events.ts';
 import type { Step } from '../../plan/plan.ts';
 import { syncsFrom } from '../../sync/checkpoint.ts';
 

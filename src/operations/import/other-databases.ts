@@ -2,7 +2,7 @@
 
 import type { NodeClient } from '../../client/node-client.ts';
 import type { Context } from '../../context/context.ts';
-import type { TribEvent } from '../../context/events.ts';
+import type { TribEvent } from '../../events/events.ts';
 import type { Plan } from '../../plan/plan.ts';
 import { databasesOfStep } from '../../plan/steps/import-keys.ts';
 import { stepsOf } from '../../plan/steps/kinds.ts';

@@ -1,7 +1,7 @@
 /** Keeps the largest keys of a scan, and describes them. */
 import type { Context } from '../../context/context.ts';
-import { note } from '../../context/events.ts';
 import { counted } from '../../core/counted.ts';
+import { note } from '../../events/events.ts';
 import type { BigKey } from '../../plan/key-reports.ts';
 import { keySlot } from '../../protocol/slots/key-slot.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';

@@ -1,11 +1,11 @@
 /** Lists, counts or measures the keys of a whole cluster. Only reads. */
 
 import type { Context } from '../../context/context.ts';
-import { finishedWithoutMoves, type TribEvent, warning } from '../../context/events.ts';
 import { TribError } from '../../core/errors.ts';
 import { checkedFilter, type KeyFilter } from '../../core/key-filter.ts';
 import { surveySettled } from '../../engine/settle.ts';
 import { withContext } from '../../engine/with-context.ts';
+import { finishedWithoutMoves, type TribEvent, warning } from '../../events/events.ts';
 import type { KeyReport } from '../../plan/key-reports.ts';
 import { defaultMoveOptions } from '../../plan/plan.ts';
 import { masterNamed } from '../../survey/named-node.ts';

@@ -4,8 +4,8 @@ import { continueDocument, isOutputRead } from '../../cli/process/standard-strea
 import { type Session, writeJson } from '../../cli/session.ts';
 import { eventLine } from '../../cli/views/data.ts';
 import { type Mark, marked } from '../../cli/views/marks.ts';
-import type { TribEvent } from '../../context/events.ts';
 import { adviceKey, type Text } from '../../core/advice.ts';
+import type { TribEvent } from '../../events/events.ts';
 import type { ListedKey } from '../../plan/key-reports.ts';
 import { escapedName } from './names.ts';
 

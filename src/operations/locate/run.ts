@@ -1,9 +1,9 @@
 /** Finds keys in a cluster. Changes nothing. */
 
-import { finishedWithoutMoves, type TribEvent } from '../../context/events.ts';
 import type { SeededOptions } from '../../context/options.ts';
 import { inChunks } from '../../core/collections.ts';
 import { withContext } from '../../engine/with-context.ts';
+import { finishedWithoutMoves, type TribEvent } from '../../events/events.ts';
 import { locateKey } from '../../survey/key-location.ts';
 import { routerOf } from '../../survey/key-router.ts';
 import { survey } from '../../survey/survey.ts';

@@ -5,9 +5,9 @@ import { clusterOf } from '../../cli/access/seeds.ts';
 import { TribCommand } from '../../cli/base-command.ts';
 import { type FlagsOf, milliseconds, percent, wholeNumber } from '../../cli/flags/shared.ts';
 import { writeResult } from '../../cli/views/result.ts';
-import { longestPauseMs, maxKeysPerSecond, type PaceChange } from '../../context/jobs/messages.ts';
 import { advice, say } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
+import { longestPauseMs, maxKeysPerSecond, type PaceChange } from '../../jobs/messages.ts';
 import { linesOf } from './lines.ts';
 import { changePace } from './run.ts';
 

@@ -1,8 +1,8 @@
 /** Output of `trib pace`: each job with its progress and limits. */
 
-import { describeJob } from '../../context/jobs/job-text.ts';
-import type { RunningJob } from '../../context/jobs/messages.ts';
 import { counted } from '../../core/counted.ts';
+import { describeJob } from '../../jobs/job-text.ts';
+import type { RunningJob } from '../../plan/job-reports.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import type { PacedJob } from './run.ts';
 

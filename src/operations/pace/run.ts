@@ -1,9 +1,10 @@
 /** Lists the jobs that run on a cluster and changes their pace. */
 import { answeringMasters } from '../../cluster/slots/slot-facts.ts';
-import type { PaceChange, RunningJob } from '../../context/jobs/messages.ts';
-import { askJobs, requireAccessToJobs } from '../../context/jobs/running-jobs.ts';
 import { withPool } from '../../context/open-pool.ts';
 import type { SeededOptions } from '../../context/options.ts';
+import type { PaceChange } from '../../jobs/messages.ts';
+import { askJobs, requireAccessToJobs } from '../../jobs/running-jobs.ts';
+import type { RunningJob } from '../../plan/job-reports.ts';
 import { survey } from '../../survey/survey.ts';
 
 export interface PaceOptions extends SeededOptions {

@@ -7,11 +7,11 @@ import { cpuText, trafficText } from '../../cli/views/load-text.ts';
 import type { MasterColumn, Output, Preview } from '../../cli/views/output.ts';
 import { movedText } from '../../cli/views/plan-lines.ts';
 import { countSlots, inOrder, nameOfNode, type Topology } from '../../cluster/model/topology.ts';
-import type { TribEvent } from '../../context/events.ts';
 import { byteCount } from '../../core/byte-count.ts';
 import { groupBy } from '../../core/collections.ts';
 import { counted } from '../../core/counted.ts';
 import { shortList, span } from '../../core/short-list.ts';
+import type { TribEvent } from '../../events/events.ts';
 import {
   type MoveSlots,
   nameOfRef,

@@ -14,16 +14,21 @@ import {
 import { advisedPromotions } from '../../cluster/placement/master-spread.ts';
 import { seedsOf } from '../../cluster/remedies/remedy.ts';
 import type { Context } from '../../context/context.ts';
-import { note, type TribEvent, warning } from '../../context/events.ts';
 import type { SeededOptions } from '../../context/options.ts';
 import { advice, say } from '../../core/advice.ts';
 import { filterAsync, groupBy } from '../../core/collections.ts';
 import { TribError } from '../../core/errors.ts';
 import { escapeKey } from '../../core/escape.ts';
+import {
+  hasMovedPart,
+  type Start,
+  successorOf,
+  takeUpEarlier,
+} from '../../engine/requests/resume-earlier.ts';
 import { runRequest } from '../../engine/requests/run-request.ts';
-import { hasMovedPart, type Start, successorOf, takeUpEarlier } from '../../engine/requests/take-up.ts';
 import { surveySettled } from '../../engine/settle.ts';
 import { withContext } from '../../engine/with-context.ts';
+import { note, type TribEvent, warning } from '../../events/events.ts';
 import { slotsAboveShare } from '../../plan/hot-slots.ts';
 import type { SlotLoads } from '../../plan/pick-slots.ts';
 import { isLoadUnit, type RebalancePlan, type Step } from '../../plan/plan.ts';

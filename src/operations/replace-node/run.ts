@@ -8,20 +8,20 @@ import type { Topology } from '../../cluster/model/topology.ts';
 import { type ClusterNode, hasAddress, nodeById } from '../../cluster/model/topology.ts';
 import { seedsOf } from '../../cluster/remedies/remedy.ts';
 import type { Context } from '../../context/context.ts';
-import type { TribEvent } from '../../context/events.ts';
 import type { SeededOptions } from '../../context/options.ts';
 import { advice, type Text } from '../../core/advice.ts';
 import { filterAsync } from '../../core/collections.ts';
-import { runRequest } from '../../engine/requests/run-request.ts';
 import {
   continueEarlier,
   type Earlier,
   type Start,
   successorOf,
   takeUpEarlier,
-} from '../../engine/requests/take-up.ts';
+} from '../../engine/requests/resume-earlier.ts';
+import { runRequest } from '../../engine/requests/run-request.ts';
 import { surveySettled } from '../../engine/settle.ts';
 import { withContext } from '../../engine/with-context.ts';
+import type { TribEvent } from '../../events/events.ts';
 import { isJoinedBy } from '../../plan/earlier/half-done.ts';
 import type { PlainPlan } from '../../plan/plan.ts';
 import { stepsOf } from '../../plan/steps/kinds.ts';
@@ -32,7 +32,7 @@ import { infoNumber } from '../../protocol/text/info.ts';
 import { pinnable } from '../../steps/replica-migration.ts';
 import { nodeNamed, nodesNamed } from '../../survey/named-node.ts';
 import { askSuccessor } from '../../survey/successor.ts';
-import { surveyNewcomer, withoutTraces } from '../add-node/newcomer.ts';
+import { surveyNewcomer, withoutTraces } from '../add-node/joining-node.ts';
 import { mayMigrate, planReplaceNode, stepsWithoutSuccessor } from './plan.ts';
 
 export interface ReplaceNodeOptions extends SeededOptions {

@@ -8,15 +8,15 @@ import { canSpread, isElectable } from '../../cluster/placement/master-spread.ts
 import { spreadingMoves } from '../../cluster/placement/replica-spread.ts';
 import { argumentFor, seedsOf } from '../../cluster/remedies/remedy.ts';
 import type { Context } from '../../context/context.ts';
-import type { TribEvent } from '../../context/events.ts';
-import { note, unchanged, warning } from '../../context/events.ts';
 import type { ZonedOptions } from '../../context/options.ts';
 import { advice, say } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
+import { type Start, successorOf, takeUpEarlier } from '../../engine/requests/resume-earlier.ts';
 import { nothingLeftOf, runRequest } from '../../engine/requests/run-request.ts';
-import { type Start, successorOf, takeUpEarlier } from '../../engine/requests/take-up.ts';
 import { surveySettled } from '../../engine/settle.ts';
 import { withContext } from '../../engine/with-context.ts';
+import type { TribEvent } from '../../events/events.ts';
+import { note, unchanged, warning } from '../../events/events.ts';
 import { barredBy } from '../../plan/hold-followers.ts';
 import { idsOf, refTo } from '../../plan/steps/step-kind.ts';
 import { planOrExplain } from '../../survey/explain-node.ts';

@@ -3,11 +3,11 @@
 import { dataLossOf, downtimeOf, whyUnsteady } from '../../cluster/checks/restart-risks.ts';
 import { copiesUnderWay } from '../../cluster/model/readiness.ts';
 import { inOrder, type Topology } from '../../cluster/model/topology.ts';
-import { type TribEvent, warning } from '../../context/events.ts';
 import type { SeededOptions } from '../../context/options.ts';
 import { runPlan } from '../../engine/run-plan.ts';
 import { propagationMs, surveySettled } from '../../engine/settle.ts';
 import { withContext } from '../../engine/with-context.ts';
+import { type TribEvent, warning } from '../../events/events.ts';
 import { planRestart } from './plan.ts';
 
 export interface RestartOptions extends SeededOptions {

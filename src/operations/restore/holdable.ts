@@ -11,6 +11,7 @@ import type { Clock } from '../../core/clock.ts';
 import { listOf } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
 import { escapeKey } from '../../core/escape.ts';
+import { keyLines } from '../../core/key-lines.ts';
 import { limitsOfUnknown, moduleOfType } from '../../protocol/modules/known.ts';
 import { readModuleName } from '../../protocol/rdb/modules.ts';
 import { MODULE_VALUE } from '../../protocol/rdb/objects.ts';
@@ -18,7 +19,6 @@ import { objectFor, UnsupportedType } from '../../protocol/rdb/older-formats.ts'
 import type { RdbKey } from '../../protocol/rdb/scanner.ts';
 import { hasFunctions } from '../../protocol/text/server-replies.ts';
 import { lackingDatabases, targetWithDatabases } from '../../survey/databases.ts';
-import { keyLines } from '../../transfer/keys-differ.ts';
 import { commonPayloadVersion, formatsOf, type ServerFormat } from '../../transfer/readable/masters.ts';
 import { askReadsValue } from '../../transfer/readable/module-probe.ts';
 import { earliestClock, type ServerClock } from '../../transfer/server-clock.ts';

@@ -1,10 +1,10 @@
 /** Applies the rule for a URL that ends in /0 to a restore. Only reads. */
 
 import type { Context } from '../../context/context.ts';
-import type { TribEvent } from '../../context/events.ts';
 import type { SeededOptions } from '../../context/options.ts';
 import { filterAsync } from '../../core/collections.ts';
 import type { Selection } from '../../core/selection.ts';
+import type { TribEvent } from '../../events/events.ts';
 import type { FoundFile } from '../../plan/steps/restore-files.ts';
 import type { CopyDifference } from '../../transfer/copy-difference.ts';
 import { forReading, openDataSet } from '../../transfer/live/open.ts';

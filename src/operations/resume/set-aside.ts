@@ -2,8 +2,8 @@
 
 import type { Access } from '../../cli/access/connection.ts';
 import type { EarlierRun } from '../../cli/runs/meaning-of-run.ts';
-import type { TribEvent } from '../../context/events.ts';
 import { withContext } from '../../engine/with-context.ts';
+import type { TribEvent } from '../../events/events.ts';
 import { JournalFolder } from '../../move/journal/folder.ts';
 import { discardJournal, setAsideUnseen } from '../../move/recovery/discard.ts';
 import { nodesInPlan } from '../../plan/assess.ts';

@@ -1,9 +1,9 @@
 /** Sets the node timeout of all nodes. */
 
-import { type TribEvent, warning } from '../../context/events.ts';
 import type { SeededOptions } from '../../context/options.ts';
 import { runPlan } from '../../engine/run-plan.ts';
 import { withContext } from '../../engine/with-context.ts';
+import { type TribEvent, warning } from '../../events/events.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import { notSaved } from '../../steps/set-node-timeout.ts';
 import { survey } from '../../survey/survey.ts';

@@ -1,9 +1,9 @@
 /** Reads the slow logs of all nodes. Changes nothing. */
 import type { NodeClient } from '../../client/node-client.ts';
 import { nameOfNode } from '../../cluster/model/topology.ts';
-import { finishedWithoutMoves, leftOut, type TribEvent, warning } from '../../context/events.ts';
 import type { SeededOptions } from '../../context/options.ts';
 import { withContext } from '../../engine/with-context.ts';
+import { finishedWithoutMoves, leftOut, type TribEvent, warning } from '../../events/events.ts';
 import { parseCommandLog } from '../../protocol/text/command-log.ts';
 import { infoNumber } from '../../protocol/text/info.ts';
 import { askSettings } from '../../survey/ask-settings.ts';

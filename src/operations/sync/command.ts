@@ -19,8 +19,8 @@ import {
   warnOfStray,
   warnOfStrayPattern,
 } from '../../cli/usage/stray-words.ts';
-import { type TribEvent, warning } from '../../context/events.ts';
 import { advice } from '../../core/advice.ts';
+import { type TribEvent, warning } from '../../events/events.ts';
 import { targetDatabase } from '../../transfer/live/slash-zero.ts';
 import { output } from './lines.ts';
 import { releaseSource, sync } from './run.ts';

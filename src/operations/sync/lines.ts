@@ -4,10 +4,10 @@ import type { Session } from '../../cli/session.ts';
 import { marked } from '../../cli/views/marks.ts';
 import type { EventLines, EventOf, Output } from '../../cli/views/output.ts';
 import { syncText } from '../../cli/views/progress-text.ts';
-import type { TribEvent } from '../../context/events.ts';
 import type { Text } from '../../core/advice.ts';
 import { counted } from '../../core/counted.ts';
 import { SOURCE_PASSWORD } from '../../core/password-variables.ts';
+import type { TribEvent } from '../../events/events.ts';
 import { stepsOf } from '../../plan/steps/kinds.ts';
 
 /** A pipe gets a line for each phase, and every 20th progress report, which is one in 5 s. */

@@ -1,7 +1,7 @@
 /** Finds the running sync that a cutover takes over from. */
 
-import { Conflict } from '../../context/jobs/conflict.ts';
 import type { TribError } from '../../core/errors.ts';
+import { Conflict } from '../../jobs/conflict.ts';
 import type { SyncKeys } from '../../plan/steps/sync-keys.ts';
 import { Checkpoint } from '../../sync/checkpoint.ts';
 import type { Ends } from '../../sync/ends.ts';

@@ -3,12 +3,12 @@
 import { whyNoStream } from '../../client/replication-link.ts';
 import { slotHolders, type Topology } from '../../cluster/model/topology.ts';
 import type { Context } from '../../context/context.ts';
-import { note, warning } from '../../context/events.ts';
 import type { TargetOptions } from '../../context/options.ts';
 import { asAlternative, say, withFlag } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
-import { type Selection, savedSelection } from '../../core/selection.ts';
+import { type Selection, savedSelection, sourceDbOf } from '../../core/selection.ts';
 import { refuseLocked } from '../../engine/run-plan.ts';
+import { note, warning } from '../../events/events.ts';
 import { defaultMoveOptions, plainPlan, refTo } from '../../plan/plan.ts';
 import { defaultCutoverTimeoutMs, type SyncKeys } from '../../plan/steps/sync-keys.ts';
 import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
@@ -19,7 +19,7 @@ import { lackingDatabases, targetWithDatabases } from '../../survey/databases.ts
 import { type Admission, admit, continuing, isSourceLocked } from '../../sync/admit.ts';
 import { Checkpoint } from '../../sync/checkpoint.ts';
 import { checkExpiries, planCutover, type Retry } from '../../sync/cutover-checks.ts';
-import { filledWithZero, missedWayBack, sourceDbOf, wayBackBesideZero } from '../../sync/databases.ts';
+import { filledWithZero, missedWayBack, wayBackBesideZero } from '../../sync/databases.ts';
 import type { Ends, SourceAddress } from '../../sync/ends.ts';
 import { inspect } from '../../sync/inspect.ts';
 import { judgeZeroOfSync } from '../../sync/other-databases.ts';

@@ -2,7 +2,6 @@
 
 import { slotHolders, type Topology } from '../../cluster/model/topology.ts';
 import { type Context, withOptions } from '../../context/context.ts';
-import { finishedWithoutMoves, type TribEvent, warning } from '../../context/events.ts';
 import type { OperationOptions } from '../../context/options.ts';
 import { joinText } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
@@ -12,6 +11,7 @@ import { isDeclined } from '../../engine/approval.ts';
 import { runPlan } from '../../engine/run-plan.ts';
 import { surveyTarget } from '../../engine/survey-target.ts';
 import { withContext, withStandalone } from '../../engine/with-context.ts';
+import { finishedWithoutMoves, type TribEvent, warning } from '../../events/events.ts';
 import { refuseUnwritable } from '../../plan/obstacles.ts';
 import { defaultMoveOptions, type Plan, plainPlan } from '../../plan/plan.ts';
 import type { Address } from '../../protocol/text/addresses.ts';

@@ -1,12 +1,12 @@
 /** Measures the commands and new connections of all nodes. Changes nothing. */
 import type { NodeClient } from '../../client/node-client.ts';
 import { type ClusterNode, nameOfNode } from '../../cluster/model/topology.ts';
-import { finishedWithoutMoves, leftOut, note, type TribEvent } from '../../context/events.ts';
 import type { SeededOptions } from '../../context/options.ts';
 import { formatDuration } from '../../core/duration.ts';
 import { Interrupted, TribError } from '../../core/errors.ts';
 import { poll } from '../../core/poll.ts';
 import { withContext } from '../../engine/with-context.ts';
+import { finishedWithoutMoves, leftOut, note, type TribEvent } from '../../events/events.ts';
 import type { NodeRates } from '../../plan/load-reports.ts';
 import { askEachNode, patiently, surveyMembers } from '../../survey/each-node.ts';
 import { caveatsOf, rankLoad, ratesBetween } from './rates.ts';

@@ -17,7 +17,7 @@ import { refuseSameIds } from '../../plan/same-ids.ts';
 import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
 import { findNodeAt } from '../../survey/ask-node.ts';
 import { atAddress } from '../../survey/named-node.ts';
-import { newcomerOf } from '../add-node/newcomer.ts';
+import { newcomerOf } from '../add-node/joining-node.ts';
 import type { Found, Unreached } from './plan-roster.ts';
 
 /** Reports nodes that have slots but do not all know each other, as after an interrupted creation. */

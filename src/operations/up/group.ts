@@ -4,13 +4,13 @@
  */
 
 import type { ClientPool } from '../../client/pool.ts';
-import type { TribEvent } from '../../context/events.ts';
 import { withPool } from '../../context/open-pool.ts';
 import type { OperationOptions } from '../../context/options.ts';
 import type { Clock } from '../../core/clock.ts';
 import { TribError } from '../../core/errors.ts';
 import { poll } from '../../core/poll.ts';
 import type { Random } from '../../core/random.ts';
+import type { TribEvent } from '../../events/events.ts';
 import type { Directives } from '../../local/directives.ts';
 import { configText } from '../../local/directives.ts';
 import type { Listening } from '../../local/listening.ts';

@@ -4,11 +4,11 @@
  */
 
 import { join } from 'node:path';
-import { type Finished, note, type TribEvent } from '../../context/events.ts';
 import { advice, asAlternative, say, withFlag } from '../../core/advice.ts';
 import { systemClock } from '../../core/clock.ts';
 import { TribError } from '../../core/errors.ts';
 import { systemRandom } from '../../core/random.ts';
+import { type Finished, note, type TribEvent } from '../../events/events.ts';
 import { savedDirectives } from '../../local/directives.ts';
 import { removeCluster } from '../../local/down.ts';
 import { formedCluster } from '../../local/formed.ts';

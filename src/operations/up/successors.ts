@@ -15,12 +15,12 @@ import {
   viewsOf,
 } from '../../cluster/model/topology.ts';
 import { type Context, defaultJoinTimeoutMs, stillWaiting } from '../../context/context.ts';
-import { note, type TribEvent, warning } from '../../context/events.ts';
 import type { OperationOptions } from '../../context/options.ts';
 import { advice, say } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
 import { poll } from '../../core/poll.ts';
 import { withContext } from '../../engine/with-context.ts';
+import { note, type TribEvent, warning } from '../../events/events.ts';
 import { isRunning } from '../../local/process.ts';
 import { addressOf, type LocalCluster, serversIn } from '../../local/state.ts';
 import { type Address, formatAddress } from '../../protocol/text/addresses.ts';

@@ -1,7 +1,7 @@
 /** Reads the data sets of a comparison through failovers, and reports the progress. */
 
 import type { Context } from '../../context/context.ts';
-import { keyProgress } from '../../context/events.ts';
+import { keyProgress } from '../../events/events.ts';
 import type { DataSet } from '../../transfer/live/data-set.ts';
 import { KeyLister } from '../../transfer/live/list-keys.ts';
 import { retryOn } from '../../transfer/live/retry-unavailable.ts';

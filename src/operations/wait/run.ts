@@ -18,14 +18,14 @@ import {
 } from '../../cluster/model/readiness.ts';
 import type { Topology } from '../../cluster/model/topology.ts';
 import { type Context, notReady, stillWaiting } from '../../context/context.ts';
-import { DataWait } from '../../context/data-wait/wait.ts';
-import { type Worker, workersIn } from '../../context/data-wait/workers.ts';
-import { finishedWithoutMoves, type TribEvent } from '../../context/events.ts';
 import type { OperationOptions, SeededOptions } from '../../context/options.ts';
 import { advice, type Hint, say, withFlag } from '../../core/advice.ts';
 import { Interrupted } from '../../core/errors.ts';
 import { growing, poll } from '../../core/poll.ts';
+import { DataWait } from '../../data-wait/wait.ts';
+import { type Worker, workersIn } from '../../data-wait/workers.ts';
 import { withContext } from '../../engine/with-context.ts';
+import { finishedWithoutMoves, type TribEvent } from '../../events/events.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import { type GroupGoals, groupGoalsOf, missingInGroup } from '../../sentinel/readiness.ts';
 import { withSettings } from '../../survey/explain-node.ts';

@@ -83,6 +83,21 @@ export function hasNothingBeyond({ replicationId, offset }: Cut, former: InfoFie
   );
 }
 
+function isCutOf({ replicationId }: Pick<Cut, 'replicationId'>, cut: Cut): boolean {
+  return cut.replicationId === replicationId;
+}
+
+/** The cut that one of these masters reports for a stream. If none does, no write of that stream is known to be kept. */
+export function cutAmong(masters: readonly InfoFields[], replicationId: string): Cut {
+  const cuts = masters.flatMap((info) => cutOf(info) ?? []);
+  return cuts.find((cut) => isCutOf({ replicationId }, cut)) ?? { replicationId, offset: -1 };
+}
+
+/** True if the successor of a master has its writes up to this place. */
+export function isBefore(place: Cut, cut: Cut): boolean {
+  return isCutOf(place, cut) && place.offset <= cut.offset;
+}
+
 /** What has happened to a shard since a reading of its master. */
 export interface ShardChange {
   readonly is:
@@ -114,7 +129,7 @@ export function changeOf(
   const cut = cutOf(master);
   if (replaced === undefined && !isSameRun(before, master))
     return cut === undefined ? { is: 'restarted without history' } : { is: 'restarted', cut };
-  if (replaced === undefined || cut?.replicationId !== before.replicationId)
+  if (replaced === undefined || cut === undefined || !isCutOf(before, cut))
     return { is: 'changed more than once', cut };
   const { former } = replaced;
   // A rolling restart fails a master over before it restarts it, which erases the proof of a planned failover.
@@ -144,6 +159,6 @@ export function fateOfWrites(
   if (cut === undefined) return 'unknown';
   // A closing reading from after a restart says nothing about writes that have arrived before it.
   const isOneRun = from === undefined || isSameRun(from, to);
-  if (isOneRun && to?.replicationId === cut.replicationId && to.offset <= cut.offset) return 'kept';
+  if (isOneRun && to !== undefined && isBefore(to, cut)) return 'kept';
   return from?.replicationId === cut.replicationId && from.offset >= cut.offset ? 'lost' : 'unknown';
 }

@@ -3,7 +3,6 @@
 import { asFailure } from '../../client/command.ts';
 import type { NodeClient } from '../../client/node-client.ts';
 import type { Outcome, StepContext } from '../../context/context.ts';
-import { introduce } from '../../context/meets.ts';
 import { type Attempt, poll } from '../../core/poll.ts';
 import { setSlots } from '../../move/protocol.ts';
 import { sendAll } from '../../move/slot-commands.ts';
@@ -11,6 +10,7 @@ import type { AnnounceSlots, NodeRef } from '../../plan/plan.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import type { NodeLine } from '../../protocol/text/nodes.ts';
 import { isMaster, ownLineOf } from '../../protocol/text/nodes.ts';
+import { introduce } from '../../routines/meets.ts';
 import { fetchNodes, fetchOwnNode } from '../../survey/cluster-nodes.ts';
 
 /** How long to wait for the cluster bus before a MEET speeds it up, and before SETSLOT notifies the node. */

@@ -6,10 +6,10 @@
 import { asFailure, ifFailed } from '../../client/command.ts';
 import { isLocked, lockSettings } from '../../cluster/settings/write-lock.ts';
 import type { Context } from '../../context/context.ts';
-import { note } from '../../context/events.ts';
 import { say } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
 import { poll } from '../../core/poll.ts';
+import { note } from '../../events/events.ts';
 import { type NodeRef, nameOfRef } from '../../plan/plan.ts';
 import { fieldsOf } from '../../protocol/text/fields.ts';
 import { serverHasBug } from '../../protocol/text/server-bugs.ts';

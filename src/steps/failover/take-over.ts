@@ -1,7 +1,6 @@
 /** Makes a new node a replica of a master, and promotes it once it has the data. */
 
 import { ifFailed } from '../../client/command.ts';
-import { untilAppendOnlyFile } from '../../context/append-only-file.ts';
 import type { Outcome, StepContext } from '../../context/context.ts';
 import { TribError } from '../../core/errors.ts';
 import type { MoveContext } from '../../move/context.ts';
@@ -11,6 +10,7 @@ import type { TakeOver } from '../../plan/steps/failover.ts';
 import { stepsOf } from '../../plan/steps/kinds.ts';
 import { nameOfRef } from '../../plan/steps/step-kind.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
+import { untilAppendOnlyFile } from '../../routines/append-only-file.ts';
 import { askNode } from '../../survey/ask-node.ts';
 import { probeClientPort, proberFor } from '../../transfer/migrate/probe-port.ts';
 import { replicate } from '../replicate.ts';

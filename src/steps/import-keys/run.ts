@@ -6,11 +6,11 @@
 
 import type { NodeClient } from '../../client/node-client.ts';
 import type { Outcome, StepContext } from '../../context/context.ts';
-import { keyProgress } from '../../context/events.ts';
 import { asState, joinText, orWithFlag, type Remedy, withFlag } from '../../core/advice.ts';
 import { allOrStop } from '../../core/all-ended.ts';
 import { sumOf } from '../../core/collections.ts';
 import { Interrupted, TribError } from '../../core/errors.ts';
+import { keyProgress } from '../../events/events.ts';
 import type { MoveContext } from '../../move/context.ts';
 import { untilReplicated } from '../../move/target-waits.ts';
 import { databasesOfStep, type ImportKeys } from '../../plan/steps/import-keys.ts';

@@ -4,12 +4,12 @@
  */
 import { lineIn } from '../../cluster/model/topology.ts';
 import { joinLimits, type StepContext, stillWaiting } from '../../context/context.ts';
-import { warning } from '../../context/events.ts';
-import { listingOf, sendMeets } from '../../context/meets.ts';
 import { poll } from '../../core/poll.ts';
+import { warning } from '../../events/events.ts';
 import { type NodeRef, nameOfRef } from '../../plan/plan.ts';
 import { isLoopback } from '../../protocol/text/addresses.ts';
 import { isRoutable } from '../../protocol/text/ips.ts';
+import { listingOf, sendMeets } from '../../routines/meets.ts';
 import { askNetwork } from '../../survey/peer-address.ts';
 
 /** Throws a TribError. */

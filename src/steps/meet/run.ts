@@ -5,8 +5,8 @@
 
 import type { Peer } from '../../client/peer.ts';
 import type { StepContext } from '../../context/context.ts';
-import { listingOf, type Means, type Meeting, type Pair, sendMeets } from '../../context/meets.ts';
 import type { Meet, NodeRef } from '../../plan/plan.ts';
+import { listingOf, type Means, type Meeting, type Pair, sendMeets } from '../../routines/meets.ts';
 import { type Group, meetingPoints } from './addresses.ts';
 import { meetItself } from './own-address.ts';
 

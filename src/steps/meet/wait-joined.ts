@@ -6,11 +6,11 @@
 import { ifFailed } from '../../client/command.ts';
 import { describeLink, type MissingLink, missingAmong } from '../../cluster/addresses/links.ts';
 import { notReady, type Outcome, type StepContext, stillWaiting, waitFor } from '../../context/context.ts';
-import { warning } from '../../context/events.ts';
-import { maxExtraPairs } from '../../context/meets.ts';
 import { hintText, say } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
+import { warning } from '../../events/events.ts';
 import { type NodeRef, nameOfRef, type WaitJoined } from '../../plan/plan.ts';
+import { maxExtraPairs } from '../../routines/meets.ts';
 import { tryAskNodes } from '../../survey/ask-node.ts';
 import { askFailedIds } from '../../survey/presence.ts';
 import type { Sidecar } from '../../survey/sidecar.ts';

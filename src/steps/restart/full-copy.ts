@@ -2,8 +2,8 @@
 
 import { asFailure, ifFailed } from '../../client/command.ts';
 import { type ClusterNode, nameOfNode, nodeById } from '../../cluster/model/topology.ts';
-import { note } from '../../context/events.ts';
 import { TribError } from '../../core/errors.ts';
+import { note } from '../../events/events.ts';
 import { infoDatabases, infoNumber } from '../../protocol/text/info.ts';
 import { serverHasBug } from '../../protocol/text/server-bugs.ts';
 import type { Observer } from './observer.ts';

@@ -2,10 +2,10 @@
 
 import { lastingKeys, needsPassword } from '../../cluster/checks/restart-risks.ts';
 import { seedsOf } from '../../cluster/remedies/remedy.ts';
-import { warningIfAccepted } from '../../context/events.ts';
 import { advice, orWithFlag, say } from '../../core/advice.ts';
 import { counted } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
+import { warningIfAccepted } from '../../events/events.ts';
 import type { Restart } from '../../plan/steps/restart.ts';
 import { type InfoFields, infoKeyCount, infoNumber, infoVolatileKeys } from '../../protocol/text/info.ts';
 import { askInfo, askWrites, type Counters, countersOf, mayHaveSetExpiry } from '../../survey/removals.ts';

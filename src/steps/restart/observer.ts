@@ -13,14 +13,14 @@ import {
   type Topology,
 } from '../../cluster/model/topology.ts';
 import { type Outcome, type StepContext, uninterruptible } from '../../context/context.ts';
-import { DataWait, type Limit, limitOf } from '../../context/data-wait/wait.ts';
-import { workersIn } from '../../context/data-wait/workers.ts';
-import { warning } from '../../context/events.ts';
 import { defaultRestartTimeoutMs } from '../../context/restart-options.ts';
 import { type AdvisedCommand, advice, say, sentences, type Text } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
 import { type Attempt, defaultPauseMs } from '../../core/poll.ts';
 import { withoutFullStop } from '../../core/sentence.ts';
+import { DataWait, type Limit, limitOf } from '../../data-wait/wait.ts';
+import { workersIn } from '../../data-wait/workers.ts';
+import { warning } from '../../events/events.ts';
 import type { NodeRef } from '../../plan/plan.ts';
 import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
 import { allowanceIn } from '../../protocol/text/data-work.ts';

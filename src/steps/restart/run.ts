@@ -22,11 +22,11 @@ import {
   type Topology,
 } from '../../cluster/model/topology.ts';
 import { type Outcome, type StepContext, stillWaiting } from '../../context/context.ts';
-import { note } from '../../context/events.ts';
 import { advice, joinText, orWithFlag, say } from '../../core/advice.ts';
 import { counted } from '../../core/counted.ts';
 import { formatDuration } from '../../core/duration.ts';
 import { Interrupted, TribError, textOfError } from '../../core/errors.ts';
+import { note } from '../../events/events.ts';
 import { type Restart, restartedNode } from '../../plan/steps/restart.ts';
 import { nameOfServer } from '../../protocol/text/server-replies.ts';
 import { askInfo } from '../../survey/removals.ts';

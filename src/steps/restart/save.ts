@@ -1,10 +1,10 @@
 /** Saves the data of a master without replicas before its restart, in case it gets no time to save when it ends. */
 
 import { ReplyError } from '../../client/command.ts';
-import { DataWait } from '../../context/data-wait/wait.ts';
-import { warningIfAccepted } from '../../context/events.ts';
 import { orWithFlag, withFlag } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
+import { DataWait } from '../../data-wait/wait.ts';
+import { warningIfAccepted } from '../../events/events.ts';
 import { savingWork } from '../../protocol/text/data-work.ts';
 import type { InfoFields } from '../../protocol/text/info.ts';
 import { hasOtherChild } from '../../protocol/text/server-replies.ts';

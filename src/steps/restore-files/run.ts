@@ -6,12 +6,12 @@
 import { describedFile } from '../../backup/list-files.ts';
 import { readKeysOf, refuseChanged } from '../../backup/validate.ts';
 import type { Outcome, StepContext } from '../../context/context.ts';
-import { keyProgress, warning } from '../../context/events.ts';
 import { asState, joinText, orWithFlag, type Remedy, say } from '../../core/advice.ts';
 import { allEnded } from '../../core/all-ended.ts';
 import { sumOf } from '../../core/collections.ts';
 import { Interrupted, type TribError, wholeHint } from '../../core/errors.ts';
 import { unavoidable } from '../../core/unavoidable.ts';
+import { keyProgress, warning } from '../../events/events.ts';
 import { isSetAside } from '../../move/journal/folder.ts';
 import { NotSaved, saveTarget } from '../../move/recovery/save-target.ts';
 import { untilReplicated } from '../../move/target-waits.ts';

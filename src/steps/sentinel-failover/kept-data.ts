@@ -2,10 +2,10 @@
 
 import { asFailure } from '../../client/command.ts';
 import type { Context } from '../../context/context.ts';
-import { warning } from '../../context/events.ts';
 import { advice, say } from '../../core/advice.ts';
 import { counted } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
+import { warning } from '../../events/events.ts';
 import type { KeptCopy } from '../../plan/steps/sentinel-failover.ts';
 import { endangeredReplicas, keysOf } from '../../sentinel/copies.ts';
 import { nameOf, type Server, type WatchedMaster } from '../../sentinel/group.ts';

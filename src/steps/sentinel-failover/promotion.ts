@@ -6,10 +6,10 @@
 
 import type { Peer } from '../../client/peer.ts';
 import type { Context, StepContext } from '../../context/context.ts';
-import { warningIfAccepted } from '../../context/events.ts';
 import { type AdvisedCommand, advice, say } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
 import { poll } from '../../core/poll.ts';
+import { warningIfAccepted } from '../../events/events.ts';
 import type { Address } from '../../protocol/text/addresses.ts';
 import { cutOf } from '../../protocol/text/history.ts';
 import { nameOf, type Server, type WatchedMaster } from '../../sentinel/group.ts';

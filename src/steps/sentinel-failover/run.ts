@@ -2,15 +2,15 @@
 
 import { reasonToWait } from '../../client/command.ts';
 import type { StepContext } from '../../context/context.ts';
-import { DataWait, joinLimit } from '../../context/data-wait/wait.ts';
-import type { Worker } from '../../context/data-wait/workers.ts';
-import { note, warning } from '../../context/events.ts';
-import { Conflict } from '../../context/jobs/conflict.ts';
-import { announceRewrites } from '../../context/rewrite-config.ts';
 import { counted } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
+import { DataWait, joinLimit } from '../../data-wait/wait.ts';
+import type { Worker } from '../../data-wait/workers.ts';
+import { note, warning } from '../../events/events.ts';
+import { Conflict } from '../../jobs/conflict.ts';
 import type { SentinelFailover } from '../../plan/steps/sentinel-failover.ts';
 import { type Address, formatAddress, sameAddress } from '../../protocol/text/addresses.ts';
+import { announceRewrites } from '../../routines/rewrite-config.ts';
 import { contendersAmong, keysOf } from '../../sentinel/copies.ts';
 import { findMasterNamed } from '../../sentinel/find.ts';
 import { type Group, nameOf, namesOf, type Server, serversOf, watchersOf } from '../../sentinel/group.ts';

@@ -2,9 +2,9 @@
 
 import type { Peer } from '../../client/peer.ts';
 import type { Context } from '../../context/context.ts';
-import { warning } from '../../context/events.ts';
-import { tryRewrite } from '../../context/rewrite-config.ts';
+import { warning } from '../../events/events.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
+import { tryRewrite } from '../../routines/rewrite-config.ts';
 
 /** Warns if the server has a file and does not write it. `outdated`: what the file may then contain. */
 export async function rewriteConfig(server: Peer, outdated: string, { pool, emit }: Context): Promise<void> {

@@ -3,8 +3,8 @@
 import { ifFailed } from '../../client/command.ts';
 import type { NodeClient } from '../../client/node-client.ts';
 import type { Context } from '../../context/context.ts';
-import { note } from '../../context/events.ts';
 import type { Timer } from '../../core/clock.ts';
+import { note } from '../../events/events.ts';
 import { nameOf } from '../../sentinel/group.ts';
 
 /** Sentinels send PUBLISH to the master, which waits like a write, so after a long pause they take it for down. */

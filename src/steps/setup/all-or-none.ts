@@ -3,13 +3,13 @@
 import { asFailure, type Command, ReplyError, refusal } from '../../client/command.ts';
 import { authenticate } from '../../client/login.ts';
 import type { Peer } from '../../client/peer.ts';
-import { untilAppendOnlyFile } from '../../context/append-only-file.ts';
 import { type Context, uninterruptible } from '../../context/context.ts';
-import { warning } from '../../context/events.ts';
-import { tryRewrite } from '../../context/rewrite-config.ts';
 import { asState, joinText, nothingChanged } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
+import { warning } from '../../events/events.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
+import { untilAppendOnlyFile } from '../../routines/append-only-file.ts';
+import { tryRewrite } from '../../routines/rewrite-config.ts';
 
 export interface Change {
   readonly node: Peer;

@@ -3,9 +3,9 @@
 import { asFailure } from '../../client/command.ts';
 import { type Setup, settingOf } from '../../cluster/settings/setup.ts';
 import type { Context } from '../../context/context.ts';
-import { warning } from '../../context/events.ts';
 import { TribError } from '../../core/errors.ts';
 import { unavoidable } from '../../core/unavoidable.ts';
+import { warning } from '../../events/events.ts';
 import type { CopySetup } from '../../plan/steps/copy-setup.ts';
 import { nameOfRef } from '../../plan/steps/step-kind.ts';
 import { canRewrite, whyNoRewrite } from '../../protocol/text/server-bugs.ts';

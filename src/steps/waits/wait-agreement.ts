@@ -17,17 +17,17 @@ import {
   stillWaiting,
   watchElection,
 } from '../../context/context.ts';
-import { DataWait, joinLimit } from '../../context/data-wait/wait.ts';
-import { workerOfPlan } from '../../context/data-wait/workers.ts';
-import { introduce } from '../../context/meets.ts';
 import { advice, say } from '../../core/advice.ts';
 import { filterAsync } from '../../core/collections.ts';
 import { TribError } from '../../core/errors.ts';
+import { DataWait, joinLimit } from '../../data-wait/wait.ts';
+import { workerOfPlan } from '../../data-wait/workers.ts';
 import type { NodeRef, WaitAgreement } from '../../plan/plan.ts';
 import { stepsOf } from '../../plan/steps/kinds.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import { NodesParser } from '../../protocol/text/many-nodes.ts';
 import { ownLineOf } from '../../protocol/text/nodes.ts';
+import { introduce } from '../../routines/meets.ts';
 import { askNode } from '../../survey/ask-node.ts';
 import { askFailedIds } from '../../survey/presence.ts';
 

@@ -3,7 +3,7 @@
 import { type Hint, joinText, orWithFlag, type Text } from '../../core/advice.ts';
 import { counted } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
-import { keyLines } from '../../transfer/keys-differ.ts';
+import { keyLines } from '../../core/key-lines.ts';
 import { nameOfKey } from '../../transfer/live/scope.ts';
 import type { KeyName } from '../../transfer/write/entries.ts';
 

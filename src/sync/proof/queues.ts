@@ -6,10 +6,10 @@
 import { ifFailed, type Reply } from '../../client/command.ts';
 import { joinText, orWithFlag } from '../../core/advice.ts';
 import { counted } from '../../core/counted.ts';
+import { keyLines } from '../../core/key-lines.ts';
 import type { QueueLevel } from '../../protocol/rdb/fingerprint.ts';
 import { parseClients } from '../../protocol/text/client-list.ts';
 import { infoNumber, parseInfo } from '../../protocol/text/info.ts';
-import { keyLines } from '../../transfer/keys-differ.ts';
 import type { DataSet } from '../../transfer/live/data-set.ts';
 import { nameOfKey } from '../../transfer/live/scope.ts';
 import type { KeyName } from '../../transfer/write/entries.ts';

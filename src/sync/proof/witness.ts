@@ -1,12 +1,12 @@
 /** Tells from the records of one earlier run whether keys of the target are still as that run has left them. */
 
+import { sourceDbOf } from '../../core/selection.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import type { DataSet } from '../../transfer/live/data-set.ts';
 import { swapDatabase } from '../../transfer/live/from-db.ts';
 import { idOfKey } from '../../transfer/live/scope.ts';
 import { allSlots } from '../../transfer/live/shard.ts';
 import type { EarlierRun, TargetMark } from '../checkpoint.ts';
-import { sourceDbOf } from '../databases.ts';
 import { lossesSince } from '../target.ts';
 import { askEvictions } from './evictions.ts';
 import { type Excuses, Judge } from './judge-differences.ts';

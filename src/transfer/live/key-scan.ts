@@ -3,10 +3,10 @@
 import { NoSuchDatabase } from '../../client/login.ts';
 import { type Lines, plainLinesIn } from '../../client/scan-page.ts';
 import type { Context } from '../../context/context.ts';
-import { keyProgress } from '../../context/events.ts';
 import { TribError } from '../../core/errors.ts';
 import { interleave } from '../../core/interleave.ts';
 import type { KeyFilter } from '../../core/key-filter.ts';
+import { keyProgress } from '../../events/events.ts';
 import { type SlotRange, SlotSet } from '../../protocol/slots/slot-set.ts';
 import type { KeyName } from '../write/entries.ts';
 import type { Answer, DataSet } from './data-set.ts';

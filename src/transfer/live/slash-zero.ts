@@ -3,11 +3,11 @@
  * scripts rely on it to copy all databases. So it means all of them unless that could destroy keys. Pure.
  */
 
-import type { TribEvent } from '../../context/events.ts';
-import { note, warning } from '../../context/events.ts';
 import { asAlternative, type Remedy } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
 import type { Selection } from '../../core/selection.ts';
+import type { TribEvent } from '../../events/events.ts';
+import { note, warning } from '../../events/events.ts';
 import type { OtherLine } from './other-line.ts';
 import { nameDatabases, withOtherLine } from './other-line.ts';
 

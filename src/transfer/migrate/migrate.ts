@@ -7,10 +7,10 @@ import { type Command, NotNow, type Reply, ReplyError, refusal } from '../../cli
 import type { NodeClient } from '../../client/node-client.ts';
 import { isWaitedFor } from '../../client/waiting.ts';
 import type { Context } from '../../context/context.ts';
-import { outOfMemory } from '../../context/guards/stops.ts';
 import { advice, say, type Text } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
 import { growing } from '../../core/poll.ts';
+import { outOfMemory } from '../../guards/stops.ts';
 import { type Address, type Credentials, formatAddress } from '../../protocol/text/addresses.ts';
 import {
   failsForNow,

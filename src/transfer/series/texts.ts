@@ -3,13 +3,13 @@
 import { type Hint, joinText, orWithFlag, type Text } from '../../core/advice.ts';
 import { counted } from '../../core/counted.ts';
 import { escapeKeyFully } from '../../core/escape.ts';
+import { keyLines } from '../../core/key-lines.ts';
 import {
   aggregationOf,
   type CompactionRule,
   crossesSlots,
   losesOpenBucket,
 } from '../../protocol/modules/compaction.ts';
-import { keyLines } from '../keys-differ.ts';
 
 export const maxRulesShown = 10;
 

@@ -1,6 +1,6 @@
 /** Counts the keys that a restore or import leaves out for one reason, and keeps the first names. Pure. */
 import { TribError } from '../../core/errors.ts';
-import { keyLines } from '../keys-differ.ts';
+import { keyLines } from '../../core/key-lines.ts';
 
 /** Every key of a large cluster can conflict, and so many names fit neither into a Map nor into JSON. */
 const maxCharacters = 100_000_000;

@@ -1,7 +1,7 @@
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { Interrupts } from '../../../src/cli/process/interrupts.ts';
-import type { TribEvent } from '../../../src/context/events.ts';
 import { rendered } from '../../../src/core/render.ts';
+import type { TribEvent } from '../../../src/events/events.ts';
 import { output as failover } from '../../../src/operations/failover/lines.ts';
 
 const started = { type: 'step-started', step: { kind: 'failover' } } as TribEvent;

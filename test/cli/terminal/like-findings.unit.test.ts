@@ -10,9 +10,9 @@ import { findProblems } from '../../../src/cluster/findings/health.ts';
 import { mergeLikeFindings } from '../../../src/cluster/findings/like-findings.ts';
 import { summarizeMissing } from '../../../src/cluster/model/readiness.ts';
 import type { Topology } from '../../../src/cluster/model/topology.ts';
-import { adaptedFor } from '../../../src/context/shown-events.ts';
 import { hintText } from '../../../src/core/advice.ts';
 import { plainText, remediesFor, rendered } from '../../../src/core/render.ts';
+import { adaptedFor } from '../../../src/events/shown-events.ts';
 import { clusterOn, type Member, topologyOf, viewOf } from '../../helpers/fakes/views.ts';
 
 const session = { width: 80, paint: plainPaint, signs: signsFor({}), isTerminal: true } as Session;

@@ -4,9 +4,9 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest';
 import { SavedPlans } from '../../../src/cli/runs/saved-plans.ts';
 import { joinText } from '../../../src/core/advice.ts';
+import { keyLines } from '../../../src/core/key-lines.ts';
 import { keySlot } from '../../../src/protocol/slots/key-slot.ts';
 import { startCluster, type TestCluster } from '../../../src/testing/index.ts';
-import { keyLines } from '../../../src/transfer/keys-differ.ts';
 import { trib } from '../../helpers/programs/run.ts';
 import { openTerminal, type Terminal } from '../../helpers/programs/terminal.ts';
 

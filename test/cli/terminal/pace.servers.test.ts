@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import type { RunningJob } from '../../../src/context/jobs/messages.ts';
 import { isRunning } from '../../../src/local/process.ts';
+import type { RunningJob } from '../../../src/plan/job-reports.ts';
 import { countOpenSlots, fillSlots } from '../../helpers/data/filled-slots.ts';
 import { expectFailure, trib } from '../../helpers/programs/run.ts';
 import { startTrib } from '../../helpers/programs/running-program.ts';

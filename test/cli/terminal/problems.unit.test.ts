@@ -5,8 +5,8 @@ import { plainPaint, signsFor } from '../../../src/cli/views/style.ts';
 import { type Checked, problemLines, problemsOf } from '../../../src/cli/views/terminal/problems.ts';
 import { findProblems } from '../../../src/cluster/findings/health.ts';
 import type { Topology } from '../../../src/cluster/model/topology.ts';
-import type { MovingSlots } from '../../../src/context/jobs/moving-slots.ts';
-import { adaptedFor } from '../../../src/context/shown-events.ts';
+import { adaptedFor } from '../../../src/events/shown-events.ts';
+import type { MovingSlots } from '../../../src/plan/job-reports.ts';
 import { clusterOf, idOf, mastersWith, topologyOf, viewOf } from '../../helpers/fakes/views.ts';
 
 const session = { width: 80, paint: plainPaint, signs: signsFor({}), isTerminal: true };

@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import type { Session } from '../../../src/cli/session.ts';
 import { plainPaint, signsFor } from '../../../src/cli/views/style.ts';
 import { Progress, waitingLine } from '../../../src/cli/views/terminal/progress.ts';
-import type { TribEvent } from '../../../src/context/events.ts';
+import type { TribEvent } from '../../../src/events/events.ts';
 import { loadDataset, makeDataset } from '../../helpers/data/dataset.ts';
 import { fillSlots } from '../../helpers/data/filled-slots.ts';
 import { trib } from '../../helpers/programs/run.ts';

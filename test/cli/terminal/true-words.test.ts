@@ -4,7 +4,7 @@ import { withPasswords } from '../../../src/cli/endings/continuation.ts';
 import type { Session } from '../../../src/cli/session.ts';
 import { plainPaint, signsFor } from '../../../src/cli/views/style.ts';
 import { Progress } from '../../../src/cli/views/terminal/progress.ts';
-import type { TribEvent } from '../../../src/context/events.ts';
+import type { TribEvent } from '../../../src/events/events.ts';
 import { nameOfRef } from '../../../src/plan/steps/step-kind.ts';
 import { listRanges } from '../../../src/protocol/slots/slot-set.ts';
 import { remedyForFormat } from '../../../src/transfer/readable/remedy.ts';

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { findExpiringCertificates } from '../../../src/cluster/checks/certificates.ts';
-import { shownFinding } from '../../../src/context/shown-events.ts';
+import { shownFinding } from '../../../src/events/shown-events.ts';
 import { clusterOf, threeMasters } from '../../helpers/fakes/views.ts';
 
 const dayMs = 24 * 3600 * 1000;

@@ -3,8 +3,8 @@ import { remedyLines } from '../../../src/cli/views/check-lines.ts';
 import type { Finding } from '../../../src/cluster/findings/finding.ts';
 import { findProblems, hasErrors } from '../../../src/cluster/findings/health.ts';
 import type { Topology } from '../../../src/cluster/model/topology.ts';
-import type { ShownFinding } from '../../../src/context/shown-events.ts';
 import { plainText } from '../../../src/core/render.ts';
+import type { ShownFinding } from '../../../src/events/shown-events.ts';
 import { shownProblems } from '../../helpers/fakes/shown-problems.ts';
 import {
   clusterOf,

@@ -3,8 +3,8 @@ import { remedyLines } from '../../../src/cli/views/check-lines.ts';
 import { findProblems } from '../../../src/cluster/findings/health.ts';
 import type { Refusal } from '../../../src/cluster/model/topology.ts';
 import { outlookOf } from '../../../src/cluster/outages/outlook.ts';
-import { shownFinding } from '../../../src/context/shown-events.ts';
 import { plainText } from '../../../src/core/render.ts';
+import { shownFinding } from '../../../src/events/shown-events.ts';
 import {
   idOf,
   type Member,

@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { shownEvent } from '../../../src/context/shown-events.ts';
+import { shownEvent } from '../../../src/events/shown-events.ts';
 import { check, defaultMoveOptions, delNode, type Finding, failover, fix } from '../../../src/index.ts';
 import { backup } from '../../../src/operations/backup/run.ts';
 import {

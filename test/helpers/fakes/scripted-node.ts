@@ -3,8 +3,8 @@
 import { onTestFinished } from 'vitest';
 import { defaultClientOptions } from '../../../src/client/options.ts';
 import { ClientPool } from '../../../src/client/pool.ts';
-import type { TribEvent } from '../../../src/context/events.ts';
 import { systemClock } from '../../../src/core/clock.ts';
+import type { TribEvent } from '../../../src/events/events.ts';
 import { bulk } from '../../../src/protocol/resp/encode.ts';
 import { scriptedServer } from './scripted-server.ts';
 import { stepContext } from './step-context.ts';

@@ -3,13 +3,13 @@
 import { onTestFinished } from 'vitest';
 import { type ClientOptions, defaultClientOptions } from '../../../src/client/options.ts';
 import { ClientPool } from '../../../src/client/pool.ts';
-import { CrashWatch } from '../../../src/context/guards/crash-watch.ts';
-import { Guards } from '../../../src/context/guards/guards.ts';
-import { Job } from '../../../src/context/jobs/job.ts';
 import { Learned } from '../../../src/context/learned.ts';
 import { Observer } from '../../../src/context/observer.ts';
 import { systemClock } from '../../../src/core/clock.ts';
 import { seededRandom } from '../../../src/core/random.ts';
+import { CrashWatch } from '../../../src/guards/crash-watch.ts';
+import { Guards } from '../../../src/guards/guards.ts';
+import { Job } from '../../../src/jobs/job.ts';
 import type { MoveContext } from '../../../src/move/context.ts';
 import { Journal } from '../../../src/move/journal/journal.ts';
 import { defaultMoveOptions } from '../../../src/plan/plan.ts';

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { shownEvent } from '../../../src/context/shown-events.ts';
+import { shownEvent } from '../../../src/events/shown-events.ts';
 import { leftNotes } from '../../../src/operations/fix/notes.ts';
 import { SlotSet } from '../../../src/protocol/slots/slot-set.ts';
 

@@ -5,7 +5,7 @@ import type { ClusterNode } from '../../../src/cluster/model/topology.ts';
 import { hasForeignData } from '../../../src/cluster/outages/copies.ts';
 import { planRecovery } from '../../../src/cluster/outages/recovery.ts';
 import { splitFindings } from '../../../src/cluster/outages/split-causes.ts';
-import { shownFinding } from '../../../src/context/shown-events.ts';
+import { shownFinding } from '../../../src/events/shown-events.ts';
 import { planReconnect } from '../../../src/operations/create/plan-rejoin.ts';
 import { recoverySteps } from '../../../src/operations/fix/plan-recovery.ts';
 import { findDataLoss } from '../../../src/plan/data-loss.ts';

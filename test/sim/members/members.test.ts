@@ -1,6 +1,6 @@
 /** A machine fails while the members of its shard change. `npm run test:long -- members` tries every moment. */
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
-import { Lock } from '../../../src/context/jobs/lock.ts';
+import { Lock } from '../../../src/jobs/lock.ts';
 import type { MoveContext } from '../../../src/move/context.ts';
 import type { NodeRef } from '../../../src/plan/plan.ts';
 import { nodeFlag } from '../../../src/protocol/bus/wire.ts';

@@ -1,7 +1,7 @@
 /** Causes a fault when a condition holds, and fails the test if it never does. */
 import { expect, onTestFinished } from 'vitest';
 import { RunRecord } from '../../../src/cli/endings/run-record.ts';
-import type { TribEvent } from '../../../src/context/events.ts';
+import type { TribEvent } from '../../../src/events/events.ts';
 import type { Step } from '../../../src/plan/plan.ts';
 import type { Server } from '../servers/server.ts';
 import type { SimSocket } from '../world/socket.ts';

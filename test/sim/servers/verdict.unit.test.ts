@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
-import type { TribEvent } from '../../../src/context/events.ts';
-import { deletedKeysWarning, warning } from '../../../src/context/events.ts';
 import type { DataState } from '../../../src/core/data-state.ts';
+import type { TribEvent } from '../../../src/events/events.ts';
+import { deletedKeysWarning, warning } from '../../../src/events/events.ts';
 import type { Harm } from './application.ts';
 import { faultOfSlots } from './true-endings.ts';
 import { type Circumstances, judge } from './verdict.ts';

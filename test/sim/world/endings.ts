@@ -9,9 +9,9 @@ import { countRows, endingLines } from '../../../src/cli/endings/terminal.ts';
 import type { Session } from '../../../src/cli/session.ts';
 import { shortenLists } from '../../../src/cli/views/long-lists.ts';
 import { paintFor } from '../../../src/cli/views/style.ts';
-import type { TribEvent } from '../../../src/context/events.ts';
 import { TribError } from '../../../src/core/errors.ts';
 import type { Reason } from '../../../src/core/reasons.ts';
+import type { TribEvent } from '../../../src/events/events.ts';
 import type { Exit } from './world.ts';
 
 const screen = { width: 80, paint: paintFor(false, false, {}) };

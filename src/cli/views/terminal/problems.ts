@@ -14,12 +14,11 @@ import {
 } from '../../../cluster/model/topology.ts';
 import { type OpenSlots, openSlotsIn } from '../../../cluster/slots/open-slots.ts';
 import type { SlotReport } from '../../../cluster/slots/slot-report.ts';
-import type { RunningJob } from '../../../context/jobs/messages.ts';
-import type { MovingSlots } from '../../../context/jobs/moving-slots.ts';
 import type { Text } from '../../../core/advice.ts';
 import { counted } from '../../../core/counted.ts';
 import { type Severity, severities } from '../../../core/severity.ts';
 import { shortList } from '../../../core/short-list.ts';
+import type { MovingSlots, RunningJob } from '../../../plan/job-reports.ts';
 import { rangesOf, type SlotRange, SlotSet } from '../../../protocol/slots/slot-set.ts';
 import { type Address, formatAddress, sameAddress } from '../../../protocol/text/addresses.ts';
 import { adviceOf, byProblem } from '../advice.ts';

@@ -1,10 +1,10 @@
 /** The progress line: a bar, the finished amount, and the time left at the current speed. */
 
-import type { TribEvent } from '../../../context/events.ts';
-import { JobProgress } from '../../../context/jobs/job-progress.ts';
 import { byteCount } from '../../../core/byte-count.ts';
 import { systemClock } from '../../../core/clock.ts';
 import { counted } from '../../../core/counted.ts';
+import type { TribEvent } from '../../../events/events.ts';
+import { JobProgress } from '../../../jobs/job-progress.ts';
 import type { SyncProgress } from '../../../plan/reports.ts';
 import type { MoveSlots } from '../../../plan/steps/move-slots.ts';
 import { nameOfRef } from '../../../plan/steps/step-kind.ts';

@@ -1,7 +1,7 @@
 /** Shows notes, replies and results on a terminal. */
 
-import type { Finished, TribEvent } from '../../../context/events.ts';
 import { advice, say } from '../../../core/advice.ts';
+import type { Finished, TribEvent } from '../../../events/events.ts';
 import type { Plan } from '../../../plan/plan.ts';
 import { formatAddress } from '../../../protocol/text/addresses.ts';
 import { textWithAccess } from '../../access/advised-access.ts';

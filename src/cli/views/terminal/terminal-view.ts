@@ -4,10 +4,10 @@
  */
 
 import ora, { type Ora } from 'ora';
-import type { Finished, TribEvent } from '../../../context/events.ts';
 import { nothingChanged, type Text } from '../../../core/advice.ts';
 import { systemClock } from '../../../core/clock.ts';
 import type { Timer } from '../../../core/real-time.ts';
+import type { Finished, TribEvent } from '../../../events/events.ts';
 import type { Plan } from '../../../plan/plan.ts';
 import type { Session } from '../../session.ts';
 import { cut } from '../cut.ts';

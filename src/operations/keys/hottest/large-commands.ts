@@ -3,9 +3,9 @@
 import type { NodeClient } from '../../../client/node-client.ts';
 import { type ClusterNode, nameOfNode } from '../../../cluster/model/topology.ts';
 import type { Context } from '../../../context/context.ts';
-import { note, warning } from '../../../context/events.ts';
 import { advice, say } from '../../../core/advice.ts';
 import { poll } from '../../../core/poll.ts';
+import { note, warning } from '../../../events/events.ts';
 import { isLoggedArgument, type LoggedCommand, parseCommandLog } from '../../../protocol/text/command-log.ts';
 import { lacksPermission } from '../../../protocol/text/server-replies.ts';
 import { type KeyPositions, keysOfCommand } from '../../../survey/command-keys.ts';

@@ -3,13 +3,13 @@
 import type { NodeClient } from '../../../client/node-client.ts';
 import { type ClusterNode, nameOfNode, slotHolders } from '../../../cluster/model/topology.ts';
 import type { Context } from '../../../context/context.ts';
-import type { TribEvent } from '../../../context/events.ts';
-import { leftOut, note, warning } from '../../../context/events.ts';
 import type { SeededOptions } from '../../../context/options.ts';
 import { say, withFlag } from '../../../core/advice.ts';
 import { formatDuration } from '../../../core/duration.ts';
 import { Interrupted, TribError } from '../../../core/errors.ts';
 import { rendered } from '../../../core/render.ts';
+import type { TribEvent } from '../../../events/events.ts';
+import { leftOut, note, warning } from '../../../events/events.ts';
 import type { HeatMethod, HeavyKey, HotKey, KeyReport } from '../../../plan/key-reports.ts';
 import { keySlot } from '../../../protocol/slots/key-slot.ts';
 import { formatAddress } from '../../../protocol/text/addresses.ts';

@@ -1,7 +1,7 @@
 /** Defines the replies of all nodes at one time, as collected by the watch. Types only. */
 import type { Finding } from '../../../cluster/findings/finding.ts';
 import type { MeasuredMigration, Topology } from '../../../cluster/model/topology.ts';
-import type { RunningJob } from '../../../context/jobs/messages.ts';
+import type { RunningJob } from '../../../plan/job-reports.ts';
 import type { SlotSet } from '../../../protocol/slots/slot-set.ts';
 import type { Address } from '../../../protocol/text/addresses.ts';
 import type { GroupFinding } from '../../../sentinel/finding.ts';
