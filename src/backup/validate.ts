@@ -214,7 +214,7 @@ export async function* readItems(
     for await (const { rdb } of chunksOf(file, onBytes)) yield scanner.feed(rdb);
     scanner.end();
   } catch (error) {
-    if (!isUnknownFormat(error, scanner)) throw asDamage(file, error);
+    if (!isUnknownFormat(error, scanner)) throw asLossReport(file, error);
     throw unknownFormat(file, scanner.version, error.message);
   }
 }
@@ -228,7 +228,8 @@ async function checkSums(
   try {
     return { ...sums, endsWithChecksum: checksum.end() };
   } catch (error) {
-    if ((await beginsAppendOnly(file)) || !(await endsEarlier(file, sums.bytes))) throw asDamage(file, error);
+    if ((await beginsAppendOnly(file)) || !(await endsEarlier(file, sums.bytes)))
+      throw asLossReport(file, error);
     return { ...sums, endsWithChecksum: false };
   }
 }
@@ -258,7 +259,7 @@ async function readSums(
       bytes += chunk.length;
     }
   } catch (error) {
-    throw asDamage(file, error);
+    throw asLossReport(file, error);
   }
   return { bytes, sha256: sha256.digest('hex'), checksum };
 }
@@ -282,10 +283,10 @@ async function* chunksOf(
 
 /** For `catch`. */
 function failOn(file: string): (error: unknown) => Promise<never> {
-  return (error) => Promise.reject(asDamage(file, error));
+  return (error) => Promise.reject(asLossReport(file, error));
 }
 
-function asDamage(file: string, error: unknown): TribError {
+function asLossReport(file: string, error: unknown): TribError {
   if (error instanceof TribError) return error;
   if (error instanceof RdbError) return damaged(file, error.message);
   return new TribError('failed', `Cannot read ${file}: ${reasonOf(error)}.`);

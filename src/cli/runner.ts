@@ -29,7 +29,7 @@ import { explain } from './endings/explain.ts';
 import { withDetails, writeFailureData } from './endings/report-error.ts';
 import {
   commandsToContinue,
-  type Run,
+  type EndedRun,
   reasonAndNext,
   wordsOfEnd,
   wordsOfPause,
@@ -97,7 +97,7 @@ export class Runner {
   readonly #savedPlans = new SavedPlans();
   readonly #earlierRuns = new EarlierRuns(this.#savedPlans);
   readonly #record: RunRecord;
-  readonly #run: Run;
+  readonly #run: EndedRun;
   readonly #interrupts: Interrupts;
   #view: View = { show() {}, pause() {} };
   /** How long the operator took to answer. */
@@ -210,7 +210,7 @@ export class Runner {
   }
 
   /** Makes this run continue an unfinished earlier one. `output` shows the work that is left. */
-  async takeUp({ file, plan }: Unfinished, output: Output): Promise<void> {
+  async resumeFrom({ file, plan }: Unfinished, output: Output): Promise<void> {
     const record = this.#record;
     record.isRepetition = true;
     [record.keptFile, record.planFile] = [file, file];
@@ -226,7 +226,7 @@ export class Runner {
    */
   #keepPace(line: Partial<MoveOptions>): void {
     const { maxLoadPercent } = this.options;
-    this.#keptPace.takeUp(this.#savedPlans.pacedIn(this.#record.keptFile), { ...line, maxLoadPercent });
+    this.#keptPace.resumeFrom(this.#savedPlans.pacedIn(this.#record.keptFile), { ...line, maxLoadPercent });
   }
 
   get #paced(): PacedLimits | undefined {
@@ -396,7 +396,7 @@ export class Runner {
   /** The copy of a plan file holds what its run reports, for a repetition. */
   #keepCopy(plan: Plan): void {
     const record = this.#record;
-    const isNeeded = operationTraits[plan.operation].takesUpEarlierPlan && !this.options.dryRun;
+    const isNeeded = operationTraits[plan.operation].resumesEarlierPlan && !this.options.dryRun;
     if (!isNeeded || record.keptFile !== undefined) return;
     const kept = this.#savedPlans.keep(plan, record.topology, { paced: this.#paced });
     if ('file' in kept) record.keptFile = kept.file;

@@ -1,6 +1,6 @@
 /** Emits the events of the steps that a failure adds to a running plan. */
 import type { Step } from '../plan/steps/kinds.ts';
-import type { Outcome, StepContext } from './context.ts';
+import type { StepContext, StepOutcome } from './context.ts';
 
 export class AddedSteps {
   readonly #emit: StepContext['emit'];
@@ -13,7 +13,7 @@ export class AddedSteps {
   }
 
   /** The result reports the end of the step. */
-  start(step: Step): (outcome: Outcome) => void {
+  start(step: Step): (outcome: StepOutcome) => void {
     const shown = { index: this.#count + this.#added++, count: this.#count, step };
     this.#emit({ type: 'step-started', ...shown });
     return (outcome) => this.#emit({ type: 'step-finished', ...shown, outcome });

@@ -78,7 +78,7 @@ export interface StepContext extends Context {
 }
 
 /** "already": a step or a wait found nothing left to do. */
-export type Outcome = 'done' | 'already';
+export type StepOutcome = 'done' | 'already';
 
 /** The engine that the preflight has chosen. */
 export interface Atomic {
@@ -103,7 +103,7 @@ export interface Failovers {
    */
   protect(shard: Shard, runId: string, slots: SlotSet, hasAppendOnlyFile?: boolean): void;
   /** Waits for that decision about this run of the master. Resolves with true if a replica was elected. */
-  deposes(master: NodeRef, runId: string): Promise<boolean>;
+  demotes(master: NodeRef, runId: string): Promise<boolean>;
   /**
    * After a failure, waits for an election, and returns the step with the present masters: the same object if they
    * have not changed, undefined if nothing is left to do. Throws a TribError only if a failover was undone.
@@ -137,7 +137,7 @@ export async function waitFor<Reason>(
   context: Context,
   giveUp: (reason: Reason) => Error,
   whyNot: (attempt: Attempt) => Promise<Reason | undefined>,
-): Promise<Outcome> {
+): Promise<StepOutcome> {
   let hasWaited = false;
   await poll(whyNot, {
     ...joinLimits(context),

@@ -82,7 +82,7 @@ interface Approval {
 }
 
 /** What the stages of one run share. */
-interface Run extends Approval {
+interface ApprovedRun extends Approval {
   readonly plan: Plan;
   readonly context: RunContext;
   readonly journal: Journal;
@@ -130,7 +130,7 @@ export async function* savePlan(plan: Plan, context: Context): AsyncGenerator<Tr
   if (file !== undefined) yield { type: 'plan-saved', file };
 }
 
-function beginRun(approval: Approval, context: RunContext): Run {
+function beginRun(approval: Approval, context: RunContext): ApprovedRun {
   const { plan } = approval.facts;
   const journal = beginJournal(plan, context);
   return {
@@ -171,14 +171,14 @@ function guardsOf(facts: Facts, { pool, random }: Context): Guards {
   });
 }
 
-const rivalsUnknown = warning(
+const concurrentRunsUnknown = warning(
   'It is unknown whether another trib process changes these nodes. To let trib check that, allow CLIENT SETNAME and CLIENT LIST.',
 );
 
-async function* takeLock({ lock, context }: Run): AsyncGenerator<TribEvent, void> {
+async function* takeLock({ lock, context }: ApprovedRun): AsyncGenerator<TribEvent, void> {
   const ignoresLocks = context.options.includeMoving === true;
   await lock.announce();
-  if (!ignoresLocks && !(await lock.refuseRivals())) yield rivalsUnknown;
+  if (!ignoresLocks && !(await lock.refuseConcurrentRuns())) yield concurrentRunsUnknown;
   await lock.closeEarlierRuns({ ignoresLocks });
 }
 
@@ -186,7 +186,7 @@ async function* takeLock({ lock, context }: Run): AsyncGenerator<TribEvent, void
  * The cluster may have changed while the operator read the plan. Returns the present facts, or throws a
  * refusal.
  */
-async function* checkAgain(run: Run): AsyncGenerator<TribEvent, Facts> {
+async function* checkAgain(run: ApprovedRun): AsyncGenerator<TribEvent, Facts> {
   const { plan, facts, inspector, context } = run;
   const now = yield* surveyAgain(plan, run.topology, context.pool);
   // Without a question, a move has its lock moments after its preflight, which found no other job.
@@ -198,7 +198,7 @@ async function* checkAgain(run: Run): AsyncGenerator<TribEvent, Facts> {
 
 /** Takes over what earlier runs have left, and records the state against which a later restart is judged. */
 async function* openJournal(
-  { plan, journal, unsavedMasters, context, background }: Run,
+  { plan, journal, unsavedMasters, context, background }: ApprovedRun,
   topology: Topology,
 ): AsyncGenerator<TribEvent, Inherited> {
   yield* unsavedMasters.inherit(topology);
@@ -210,7 +210,7 @@ async function* openJournal(
 }
 
 /** A step that fails leaves its error in the tally, because the keys are counted before it is thrown. */
-async function* executeSteps(run: Run, present: Facts): AsyncGenerator<TribEvent, Stalls> {
+async function* executeSteps(run: ApprovedRun, present: Facts): AsyncGenerator<TribEvent, Stalls> {
   const { plan, approved, lock, tally, journal, background } = run;
   const running = contextOfSteps(run, present);
   const volatileIds = present.flows
@@ -225,7 +225,7 @@ async function* executeSteps(run: Run, present: Facts): AsyncGenerator<TribEvent
   return stalls;
 }
 
-function contextOfSteps(run: Run, present: Facts): Omit<MoveContext, 'failovers'> {
+function contextOfSteps(run: ApprovedRun, present: Facts): Omit<MoveContext, 'failovers'> {
   const { plan, guards, journal, context } = run;
   const { topology } = present;
   return {
@@ -252,14 +252,14 @@ function contextOfSteps(run: Run, present: Facts): Omit<MoveContext, 'failovers'
 }
 
 /** This plan has only recovered from earlier runs, and the one that follows reports their losses. */
-function leavesReportToNextPlan({ background, tally, journal }: Run, { left }: Inherited): boolean {
-  const hasLosses = journal.damage.length + journal.reported.length > 0;
+function leavesReportToNextPlan({ background, tally, journal }: ApprovedRun, { left }: Inherited): boolean {
+  const hasLosses = journal.lossReports.length + journal.reported.length > 0;
   return background.hasNextPlan === true && left.length > 0 && tally.isComplete && hasLosses;
 }
 
 /** Counts the keys, and then throws the error of a step together with the losses. */
 async function* account(
-  run: Run,
+  run: ApprovedRun,
   present: Facts,
   staying: StayingKeys,
   stalls: Stalls,
@@ -292,7 +292,7 @@ function release({
   context,
   background,
   isReported,
-}: Run): void {
+}: ApprovedRun): void {
   // If this plan has only closed open slots, the run that moves the rest has to repeat the verdict.
   const isPlanDone = tally.isComplete && background.leavesRest !== true;
   // Such a repair has nothing to pass on if it has inherited no journal and no record from an earlier run.

@@ -32,13 +32,13 @@ import type { MasterTracker } from './failovers/master-tracker.ts';
 import { FailoverUndone } from './failovers/undone-failovers.ts';
 import { runStep } from './step-runners.ts';
 
-export type Running = MoveContext & { readonly failovers: MasterTracker };
+export type ExecutionContext = MoveContext & { readonly failovers: MasterTracker };
 
 /** These can overwrite or empty the files of a source, so the moved keys must be safe before them. */
 const afterMoves: readonly Step['kind'][] = ['replicate', 'release', 'forget', 'reset'];
 
 /** Records the state of the cluster that the steps would overwrite. Throws a TribError. */
-export async function beforeFirstStep(context: Running): Promise<void> {
+export async function beforeFirstStep(context: ExecutionContext): Promise<void> {
   await watchTargets(context);
   await markLeftAlone(context);
   // A step can make a source forget its migrations.
@@ -50,13 +50,17 @@ export async function beforeFirstStep(context: Running): Promise<void> {
  * Has the targets save before a step can destroy the older copy of their keys. Ctrl-C does not cut that
  * short.
  */
-export async function beforeSteps(steps: readonly Step[], plan: Plan, context: Running): Promise<void> {
+export async function beforeSteps(
+  steps: readonly Step[],
+  plan: Plan,
+  context: ExecutionContext,
+): Promise<void> {
   if (steps.some(({ kind }) => afterMoves.includes(kind)))
     await secureMoves(uninterruptible(context), stepsOf(plan.steps, 'reset').length > 0);
 }
 
 /** Ends a run whose steps are all done. Throws a TribError. */
-export async function afterLastStep(changed: TemporarySettings, context: Running): Promise<void> {
+export async function afterLastStep(changed: TemporarySettings, context: ExecutionContext): Promise<void> {
   // Settings come first, because a barred replica cannot replace a master that fails during the waits below.
   // Some are left after a failover, when the last step has restored them on another node.
   await changed.setBack(context);
@@ -72,7 +76,10 @@ export async function afterLastStep(changed: TemporarySettings, context: Running
 }
 
 /** Ends a run that was interrupted between its steps or slots. */
-export async function afterInterruption(changed: TemporarySettings, context: Running): Promise<void> {
+export async function afterInterruption(
+  changed: TemporarySettings,
+  context: ExecutionContext,
+): Promise<void> {
   await changed.setBack(context);
   // This also judges the migrations, so the next call leaves only those in doubt whose end is unknown.
   await secureMoves(context, false).catch(ifFailed(undefined));
@@ -83,7 +90,7 @@ export async function afterInterruption(changed: TemporarySettings, context: Run
 export async function afterFailure(
   error: unknown,
   changed: TemporarySettings,
-  context: Running,
+  context: ExecutionContext,
 ): Promise<void> {
   // The lock is checked first, because a run that has lost it would record every node as not answering.
   refuseExpired(context);
@@ -101,7 +108,7 @@ export async function afterFailure(
 }
 
 /** Leaves to the next run what cannot be examined without waiting. */
-async function reviewKeysAtOnce(context: Running): Promise<void> {
+async function reviewKeysAtOnce(context: ExecutionContext): Promise<void> {
   const quickPool = context.pool.withoutRetries();
   await reviewTargets({ ...context, joinTimeoutMs: 0 })
     .then(() => reviewMasters(context))
@@ -112,7 +119,7 @@ async function reviewKeysAtOnce(context: Running): Promise<void> {
 }
 
 /** A former target can return as a master beside its promoted replica. Throws a TribError. */
-async function reuniteShards(context: Running): Promise<void> {
+async function reuniteShards(context: ExecutionContext): Promise<void> {
   const { failovers, moveOptions, emit } = context;
   const steps = await failovers.reunions(context);
   for (const { node, master } of stepsOf(steps, 'replicate')) {
@@ -131,7 +138,7 @@ async function reuniteShards(context: Running): Promise<void> {
 }
 
 /** A run without its claim reaches no node, and must not record that as a doubt. */
-export function refuseExpired({ pool }: Running): void {
+export function refuseExpired({ pool }: ExecutionContext): void {
   const expiry = pool.gateway.gate?.expiry;
   if (expiry !== undefined) throw expiry;
 }

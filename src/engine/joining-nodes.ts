@@ -7,12 +7,12 @@ import type { Plan } from '../plan/plan.ts';
 import { outsidersOf } from '../plan/steps/kinds.ts';
 import { findNodeAt } from '../survey/ask-node.ts';
 
-export async function withNewcomers(plan: Plan, topology: Topology, pool: ClientPool): Promise<Topology> {
-  const newcomers = outsidersOf(plan.steps, topology);
-  if (newcomers.length === 0) return topology;
+export async function withJoiningNodes(plan: Plan, topology: Topology, pool: ClientPool): Promise<Topology> {
+  const joiningNodes = outsidersOf(plan.steps, topology);
+  if (joiningNodes.length === 0) return topology;
   const asked = await Promise.all(
-    newcomers.map(({ address }) => findNodeAt(pool, address).catch(ifFailed(undefined))),
+    joiningNodes.map(({ address }) => findNodeAt(pool, address).catch(ifFailed(undefined))),
   );
-  const views = asked.filter((view, index) => view?.id === newcomers[index]?.id);
+  const views = asked.filter((view, index) => view?.id === joiningNodes[index]?.id);
   return withViews(topology, [...viewsOf(topology), ...views.filter((view) => view !== undefined)]);
 }

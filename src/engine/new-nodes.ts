@@ -12,7 +12,7 @@ import type { CopySetup } from '../plan/steps/copy-setup.ts';
 import type { Step } from '../plan/steps/kinds.ts';
 import { describeStep } from '../plan/steps/kinds.ts';
 import { idsOf, refTo } from '../plan/steps/step-kind.ts';
-import type { Facts, NewcomerFacts } from '../preflight/facts.ts';
+import type { Facts, JoiningNodeFacts } from '../preflight/facts.ts';
 import type { Inspector } from '../preflight/inspector.ts';
 import { setupFor, setupSteps } from '../preflight/joining-nodes.ts';
 import { runIdOf } from '../protocol/text/history.ts';
@@ -23,7 +23,7 @@ export async function withSetups(given: Facts, inspector: Inspector, context: Co
   const copies = await approvedCopies(given, context);
   const added = [...copies, ...(await lostLibraries(given, context.pool))];
   const whole = { ...given.plan, steps: [...added, ...given.plan.steps] };
-  const plan = withNewNodes(whole, given.newcomers ?? [], context);
+  const plan = withNewNodes(whole, given.joiningNodes ?? [], context);
   if (added.length === 0) return { ...given, plan };
   return { ...given, ...(await inspector.inspect(plan, given.topology)) };
 }
@@ -48,11 +48,11 @@ async function approvedCopies(facts: Facts, { options: { copySetup } }: Context)
  */
 function withNewNodes(
   plan: Plan,
-  newcomers: readonly NewcomerFacts[],
+  joiningNodes: readonly JoiningNodeFacts[],
   { options: { copySetup } }: Context,
 ): Plan {
   const byId = new Map(plan.newNodes?.map((one) => [one.node.id, one]));
-  for (const { setup, model, isMember } of newcomers) {
+  for (const { setup, model, isMember } of joiningNodes) {
     const [{ node }, runId] = [setup, runIdOf(setup.info)];
     if (isMember || runId === undefined) continue;
     const copiesSetup = byId.get(node.id)?.copiesSetup === true;

@@ -112,5 +112,5 @@ async function* approveAndRun(
 export async function refuseLocked(plan: Plan, topology: Topology, context: RunContext): Promise<void> {
   if (context.options.includeMoving === true) return;
   const lock = new Lock(plan, topology, context);
-  await lock.refuseRivals().finally(() => lock.release());
+  await lock.refuseConcurrentRuns().finally(() => lock.release());
 }

@@ -1,6 +1,6 @@
 /** Says which function runs each kind of step. */
 
-import type { Outcome } from '../context/context.ts';
+import type { StepOutcome } from '../context/context.ts';
 import type { MoveContext } from '../move/context.ts';
 import { deleteOldCopies } from '../move/recovery/old-copies.ts';
 import { putBack } from '../move/recovery/secure.ts';
@@ -45,7 +45,7 @@ import { wipe } from '../steps/wipe.ts';
 import { handingOver, promoting } from './failovers/replaced-masters.ts';
 
 /** A runner returns the rest of its step after an interruption. */
-type Runner<S> = (step: S, context: MoveContext) => Promise<Outcome | S>;
+type Runner<S> = (step: S, context: MoveContext) => Promise<StepOutcome | S>;
 
 const runners: { readonly [Kind in Step['kind']]: Runner<StepOf<Kind>> } = {
   'move-slots': moveSlots,
@@ -103,7 +103,7 @@ const runners: { readonly [Kind in Step['kind']]: Runner<StepOf<Kind>> } = {
   'keep-rules': async (step, context) => (await import('../steps/keep-rules.ts')).keepRules(step, context),
 };
 
-export function runStep(step: Step, context: MoveContext): Promise<Outcome | Step> {
+export function runStep(step: Step, context: MoveContext): Promise<StepOutcome | Step> {
   // The table pairs each kind with its runner; TypeScript cannot follow that through a union.
   return (runners[step.kind] as Runner<Step>)(step, context);
 }

@@ -19,7 +19,7 @@ import type { PlanOperation } from '../plan/plan.ts';
 import type { ListedClient } from '../protocol/text/client-list.ts';
 
 /** More than one, so that two runs still share a node when one has failed or left. */
-const witnessCount = 3;
+const askedNodeCount = 3;
 /** The connection of a crashed host stays open for minutes. */
 const abandonedAfterSeconds = 10;
 const pauseMs = 100;
@@ -37,11 +37,11 @@ export async function* inTurn<Result>(
   attempt: () => AsyncGenerator<TribEvent, Result>,
 ): AsyncGenerator<TribEvent, Result> {
   if (context.options.dryRun === true) return yield* attempt();
-  const witnesses = nodes
+  const askedNodes = nodes
     .filter(({ view }) => view !== undefined)
     .sort((a, b) => compareTexts(a.id, b.id))
-    .slice(0, witnessCount);
-  const connections = new NamedConnections(witnesses, context.pool);
+    .slice(0, askedNodeCount);
+  const connections = new NamedConnections(askedNodes, context.pool);
   try {
     await takeTurn(operation, connections, context);
     const deadlineMs = context.clock.monotonicMs() + context.joinTimeoutMs;

@@ -25,7 +25,7 @@ const replyTimeoutMs = 2000;
 
 /**
  * Returns when all nodes answer at the same time, and `whatElse` finds nothing missing. Throws a TribError: "timeout"
- * with the missing nodes, and at once what waiting does not cure, such as a wrong password.
+ * with the missing nodes, and at once what waiting does not help with, such as a wrong password.
  */
 export async function waitForNodes(
   addresses: readonly Address[],

@@ -148,7 +148,11 @@ function openContext<Options extends OperationOptions>(
   } = options;
   pace.onChange = () => emit({ type: 'paced', ...pace.limits });
   pace.throttle.onChange = () =>
-    emit({ type: 'giving-way', nodes: pace.throttle.givesWayOn, maxLoadPercent: pace.limits.maxLoadPercent });
+    emit({
+      type: 'giving-way',
+      nodes: pace.throttle.throttledOn,
+      maxLoadPercent: pace.limits.maxLoadPercent,
+    });
   // The ID is no secret, and `random.hex` would load the crypto module for every command.
   const jobId = Array.from({ length: 16 }, () => random.below(16).toString(16)).join('');
   const signal = anySignal(left, options.signal);

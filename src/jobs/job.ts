@@ -90,7 +90,7 @@ export class Job {
       pid: process.pid,
       ...{ slots, keys, keysPerSecond },
       limits: { ...this.#pace.limits, ...(this.#isWithoutMigrate && { maxPauseMs: null }) },
-      givesWayOn: this.#pace.throttle.givesWayOn,
+      givesWayOn: this.#pace.throttle.throttledOn,
     };
   }
 }

@@ -17,11 +17,11 @@ import { expiryMs } from './named-connections.ts';
 /** Servers count idle time in whole seconds. */
 const leaseMs = expiryMs - 1000;
 const everyMs = 500;
-/** The nodes of the plan may have failed together. While any other answers, rivals find the run there. */
+/** The nodes of the plan may have failed together. While any other answers, concurrent runs find the run there. */
 const askOthersAfterMs = 1500;
 /** By then the others have not answered either. */
 const stallMs = askOthersAfterMs + 2 * everyMs;
-const mostWitnesses = 12;
+const maxAskedNodes = 12;
 const replyTimeoutMs = 2000;
 
 /** Sees each request before it is written, and again with its replies. */
@@ -30,7 +30,7 @@ export type RequestWatcher = (commands: Commands, replies?: readonly Reply[]) =>
 export class Lease implements Gate {
   onRequest: RequestWatcher | undefined;
   readonly #pool: ClientPool;
-  readonly #witnesses: readonly Peer[];
+  readonly #askedNodes: readonly Peer[];
   readonly #slotConnections: SlotConnections;
   readonly #ended = new AbortController();
   readonly #timer: Timer;
@@ -41,10 +41,10 @@ export class Lease implements Gate {
   #stallEndMs = Number.NEGATIVE_INFINITY;
   #isReleased = false;
 
-  constructor(witnesses: readonly Peer[], pool: ClientPool, jobId: string) {
+  constructor(askedNodes: readonly Peer[], pool: ClientPool, jobId: string) {
     this.#slotConnections = new SlotConnections(jobId);
     this.#pool = pool.withoutRetries();
-    this.#witnesses = witnesses.slice(0, mostWitnesses);
+    this.#askedNodes = askedNodes.slice(0, maxAskedNodes);
     this.#renewed = this.#now();
     this.#timer = pool.clock.every(everyMs, () => this.#look());
     pool.gateway.use(this);
@@ -115,7 +115,7 @@ export class Lease implements Gate {
     for (const connection of this.#connections) if (connection.closed) this.#connections.delete(connection);
     if (this.expiry !== undefined || this.#silentMs < askOthersAfterMs) return;
     const options = { timeoutMs: replyTimeoutMs, waitMs: 0 };
-    for (const node of this.#witnesses)
+    for (const node of this.#askedNodes)
       void this.#pool
         .at(node)
         .pipeline([['PING']], options)

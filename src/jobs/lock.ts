@@ -31,7 +31,7 @@ const lingerMs = 500;
 /** A master that the plan does not change must not hold it up. */
 const bystanderMs = 1000;
 
-interface Rival {
+interface ConcurrentRun {
   readonly jobId: string;
   readonly refusal: TribError;
   /** Only the name of its connection was seen, so it may have ended. */
@@ -79,18 +79,21 @@ export class Lock {
   }
 
   /** Throws a TribError ("unsafe") if another run conflicts. Returns false if the user may not look for others. */
-  async refuseRivals(): Promise<boolean> {
+  async refuseConcurrentRuns(): Promise<boolean> {
     const [first] = this.#connections.nodes;
     if (first === undefined) return true;
     const { clock, jobId } = this.#context;
     // A busy node delays the result, but the others have answered at once: only the time of asking counts.
-    const look = async ({ elapsedMs }: Attempt) => ({ askedAtMs: elapsedMs, rivals: await this.#rivals() });
-    const { rivals } = await poll(look, {
+    const look = async ({ elapsedMs }: Attempt) => ({
+      askedAtMs: elapsedMs,
+      concurrentRuns: await this.#concurrentRuns(),
+    });
+    const { concurrentRuns } = await poll(look, {
       clock,
       timeoutMs: precedenceMs + expiryMs,
       triesAfterTimeout: true,
       pauseMs: growing(25, 200),
-      until: ({ askedAtMs, rivals: found }) =>
+      until: ({ askedAtMs, concurrentRuns: found }) =>
         found.length === 0 ||
         found.some(
           (other) =>
@@ -98,7 +101,7 @@ export class Lock {
             askedAtMs >= (other.jobId > jobId ? precedenceMs : other.isSilent ? lingerMs : 0),
         ),
     });
-    if (rivals[0] !== undefined) throw rivals[0].refusal;
+    if (concurrentRuns[0] !== undefined) throw concurrentRuns[0].refusal;
     if (this.#isListed) return true;
     const listeners = await this.#connections.ask(first, ['PUBSUB', 'NUMSUB', jobsChannel]);
     return Array.isArray(listeners) && Number(listeners[1]) > 0;
@@ -126,14 +129,14 @@ export class Lock {
     );
   }
 
-  /** Replaces a lock that has expired and was released. Throws like `refuseRivals`. */
+  /** Replaces a lock that has expired and was released. Throws like `refuseConcurrentRuns`. */
   async takeAgain(): Promise<void> {
     const { pool, jobId } = this.#context;
     this.#hasExpiredBefore = true;
     this.#connections = new NamedConnections(this.#connections.nodes, pool);
     this.lease = new Lease(answeringNodes(this.#topology), pool, jobId);
     await this.announce();
-    await this.refuseRivals();
+    await this.refuseConcurrentRuns();
     await this.closeEarlierRuns({ ignoresLocks: false });
   }
 
@@ -142,7 +145,7 @@ export class Lock {
     this.lease?.release();
   }
 
-  async #rivals(): Promise<Rival[]> {
+  async #concurrentRuns(): Promise<ConcurrentRun[]> {
     const [jobs, locks] = await Promise.all([
       otherSlotJobs(this.#context, this.#topology),
       Promise.all(this.#connections.nodes.map((node) => this.#locksOn(node))),
@@ -165,7 +168,7 @@ export class Lock {
     ];
   }
 
-  async #locksOn(node: Peer): Promise<Rival[]> {
+  async #locksOn(node: Peer): Promise<ConcurrentRun[]> {
     return (await this.#connections.clientsOn(node)).flatMap((client) => {
       const { address } = client;
       const { family, operation, jobId, isLate, hasExpired } = lockOf(client) ?? {};

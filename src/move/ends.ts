@@ -71,7 +71,7 @@ export interface Ends {
 export class EndChanged extends ConnectionLost {}
 
 /** The two servers as they ran when the attempt began. */
-export type Running = Pick<Ends, 'source' | 'target' | 'sourceInfo' | 'targetInfo' | 'lost'>;
+export type RunningEnds = Pick<Ends, 'source' | 'target' | 'sourceInfo' | 'targetInfo' | 'lost'>;
 
 type Connected = Pick<Ends, 'step' | 'source' | 'target' | 'stream' | 'requested'>;
 
@@ -89,7 +89,7 @@ export async function fetchViews(ends: Pick<Ends, 'source' | 'target'>): Promise
 
 /** Clients connect again by themselves, but what the move knows of a master ends with its process. Costs no request. */
 export async function refuseRestarted(
-  ends: Running,
+  ends: RunningEnds,
   which: readonly ('source' | 'target')[] = ['source', 'target'],
 ): Promise<void> {
   for (const end of which) {

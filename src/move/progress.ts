@@ -27,7 +27,7 @@ export class MoveProgress {
       this.#returns > 0 &&
       isMove &&
       !this.#moved.has(event.slot) &&
-      this.#context.journal.damage.length === 0
+      this.#context.journal.lossReports.length === 0
     )
       this.#returns = 0;
     if (event.type === 'slot-moved') {

@@ -4,7 +4,7 @@
  */
 
 import { ConnectionLost, ifExpected } from '../client/command.ts';
-import { type Outcome, uninterruptible } from '../context/context.ts';
+import { type StepOutcome, uninterruptible } from '../context/context.ts';
 import { TribError } from '../core/errors.ts';
 import { KeysDropped } from '../guards/stops.ts';
 import type { Shard } from '../plan/plan.ts';
@@ -29,7 +29,7 @@ import { MoveProgress } from './progress.ts';
 import type { SlotState } from './protocol.ts';
 import { recover, untilFormerTargetFollows } from './recovery/recover.ts';
 import { reviewMaster, reviewMigrations } from './recovery/review.ts';
-import { endVainHandOverAtOnce } from './releases/failed-hand-over.ts';
+import { endFailedHandOverAtOnce } from './releases/failed-hand-over.ts';
 import { MoveStopped, refuseToEmptyAfterLoss, stopMove } from './stop.ts';
 import { untilTargetServes } from './target-waits.ts';
 
@@ -37,7 +37,7 @@ import { untilTargetServes } from './target-waits.ts';
 const maxReturns = 3;
 
 /** Returns the rest of the step after an interruption. Throws a TribError. */
-export async function moveSlots(given: MoveSlots, context: MoveContext): Promise<Outcome | MoveSlots> {
+export async function moveSlots(given: MoveSlots, context: MoveContext): Promise<StepOutcome | MoveSlots> {
   const progress = new MoveProgress(context);
   const requested = new SlotSet();
   let moving = { ...context, emit: progress.emit };
@@ -98,7 +98,7 @@ async function moveBetween(
   progress: MoveProgress,
   requested: SlotSet,
   context: MoveContext,
-): Promise<Outcome | MoveSlots | 'again'> {
+): Promise<StepOutcome | MoveSlots | 'again'> {
   const recovering = step.formerIds === undefined ? context : uninterruptible(context);
   const { ends, views, shards } = await prepareEnds(step, requested, recovering);
   // Closing the connections ends commands that wait for the former master.
@@ -114,7 +114,7 @@ async function moveBetween(
     progress.expect(states.keys());
     const runId = runIdOf(ends.targetInfo) ?? '';
     protectTarget(ends, shards[1], context);
-    if (await context.failovers.deposes(step.target, runId))
+    if (await context.failovers.demotes(step.target, runId))
       throw new EndChanged(`${nameOfRef(step.target)} has failed over.`);
     const outcome = states.size === 0 ? 'already' : 'done';
     const held = await recover(ends, views, states, recovering);
@@ -127,7 +127,7 @@ async function moveBetween(
     if (left.length === 0 && (await untilFormerTargetFollows(ends, held, context))) return 'again';
     return { ...step, slots: new SlotSet([...left, ...held, ...postponed]).ranges() };
   } catch (error) {
-    await endVainHandOverAtOnce(ends, context);
+    await endFailedHandOverAtOnce(ends, context);
     // Whatever a master has refused after its restart, the next attempt begins with its new state.
     if (error instanceof TribError && !(error instanceof KeysDropped))
       await refuseRestarted(ends).catch(ifExpected((cause) => !(cause instanceof EndChanged), undefined));

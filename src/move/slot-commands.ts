@@ -114,8 +114,8 @@ export async function sendSetSlots(
   commands: readonly Command[],
 ): Promise<Reply[]> {
   if (!replicatesSetSlot(server)) return sendUntilReplicated(client, commands);
-  const portions = inChunks(commands, Math.ceil(commands.length / maxLanes));
-  const replies = portions.map((portion, lane) => sendUntilReplicated(client.lane(lane), portion));
+  const slotGroups = inChunks(commands, Math.ceil(commands.length / maxLanes));
+  const replies = slotGroups.map((slotGroup, lane) => sendUntilReplicated(client.lane(lane), slotGroup));
   return (await Promise.all(replies)).flat();
 }
 

@@ -28,7 +28,7 @@ export function refuseToEmptyAfterLoss(
   views: Views,
   { journal, plan }: MoveContext,
 ): void {
-  if (journal.damage.length === 0) return;
+  if (journal.lossReports.length === 0) return;
   const planned = stepsOf(plan.steps, 'move-slots').flatMap(({ slots }) => slots);
   const owned = SlotSet.fromRanges(ownLineOf(views.source)?.slots ?? []);
   if (owned.within(planned).size < owned.size) return;

@@ -134,11 +134,11 @@ function promotedLeavers(steps: readonly Step[], topology: Topology): Text[] {
   return steps.flatMap((step) => {
     const node = step.kind === 'forget' && step.superseded !== true ? nodeById(topology, step.id) : undefined;
     if (node?.role !== 'master' || node.slotCount === 0 || givers.has(node.id)) return [];
-    const heir = replicasOf(topology, node.id).find(({ view }) => view?.masterLinkUp === true);
+    const promotedReplica = replicasOf(topology, node.id).find(({ view }) => view?.masterLinkUp === true);
     const way =
-      heir === undefined
+      promotedReplica === undefined
         ? 'give it a replica and use trib failover, or move them to other masters with trib del-node --drain.'
-        : say`let its replica take over: ${advice`trib failover ${seedsOf(topology)} ${nameOfNode(heir)}`}`;
+        : say`let its replica take over: ${advice`trib failover ${seedsOf(topology)} ${nameOfNode(promotedReplica)}`}`;
     return [say`${nameOfNode(node)} has ${counted(node.slotCount, 'slot')} now. Before it can leave, ${way}`];
   });
 }

@@ -8,7 +8,7 @@ import {
   nodeById,
   type Topology,
 } from '../cluster/model/topology.ts';
-import { isDeposed } from '../cluster/outages/broken-moves.ts';
+import { isDemoted } from '../cluster/outages/broken-moves.ts';
 import { adviceKey, type Text } from '../core/advice.ts';
 import { formatRanges, SlotSet } from '../protocol/slots/slot-set.ts';
 import { whyStale } from './assess.ts';
@@ -27,7 +27,7 @@ export function changesBetween(before: Topology, now: Topology): string[] {
     ...now.nodes.flatMap((node) => {
       const old = nodeById(before, node.id);
       // For a plan, a master that is cut off and was replaced counts as unreachable.
-      if (old?.view === undefined && isDeposed(now, node.id)) return [];
+      if (old?.view === undefined && isDemoted(now, node.id)) return [];
       const change = changeOf(old, node, now);
       return change === undefined ? [] : [`${nameOfNode(node)} ${change}.`];
     }),

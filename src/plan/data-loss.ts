@@ -72,11 +72,11 @@ function lossesOf(way: Discard, { operation, steps }: Plan, topology: Topology, 
 
 /** The master and the other replicas copy the promoted one. Reports the greatest loss, as they have the same keys. */
 function byPromotion(id: string, topology: Topology, { outages }: Recovery): Loss[] {
-  const heir = nodeById(topology, id);
-  if (heir?.role !== 'replica') return [];
-  const master = rootOf(topology, heir);
+  const promotedReplica = nodeById(topology, id);
+  if (promotedReplica?.role !== 'replica') return [];
+  const master = rootOf(topology, promotedReplica);
   const outage = outages.find((one) => one.master === master);
-  const isForeign = hasForeignData(topology, heir);
+  const isForeign = hasForeignData(topology, promotedReplica);
   const shard = topology.nodes.filter((node) => rootOf(topology, node) === master);
   // A master that is up and has lost nothing is the best copy: other replicas may have keys that it has deleted.
   const others =
@@ -84,15 +84,18 @@ function byPromotion(id: string, topology: Topology, { outages }: Recovery): Los
       ? [master]
       : [...shard, ...(outage?.copies ?? [])];
   const losses = others
-    .filter((node) => node !== heir && !isGone(topology, node) && !hasForeignData(topology, node))
+    .filter((node) => node !== promotedReplica && !isGone(topology, node) && !hasForeignData(topology, node))
     .map((node): Loss => {
       if (!isUp(node))
         return {
           node,
-          keys: isForeign || (keysOf(heir) === 0 && heir.view?.masterLinkUp !== true) ? undefined : 0,
+          keys:
+            isForeign || (keysOf(promotedReplica) === 0 && promotedReplica.view?.masterLinkUp !== true)
+              ? undefined
+              : 0,
         };
       const hasDiverged = node === master && outage !== undefined;
-      return { node, keys: isForeign || hasDiverged ? keysOf(node) : keysLost(heir, node) };
+      return { node, keys: isForeign || hasDiverged ? keysOf(node) : keysLost(promotedReplica, node) };
     });
   return greatest(losses);
 }
@@ -104,16 +107,16 @@ function byAge(id: string, operation: Plan['operation'], topology: Topology, { o
       ? []
       : [{ node, keys: undefined, oldCopy: { node: copy, writes } }];
   for (const outage of outages)
-    if ('heir' in outage.decision && outage.decision.heir.id === id)
-      return loss(outage.master, outage.decision.heir, writesAtRisk(topology, outage));
-  const heir = nodeById(topology, id);
-  const master = heir?.role === 'replica' ? rootOf(topology, heir) : undefined;
-  if (heir === undefined || master === undefined) return [];
+    if ('promotedReplica' in outage.decision && outage.decision.promotedReplica.id === id)
+      return loss(outage.master, outage.decision.promotedReplica, writesAtRisk(topology, outage));
+  const promotedReplica = nodeById(topology, id);
+  const master = promotedReplica?.role === 'replica' ? rootOf(topology, promotedReplica) : undefined;
+  if (promotedReplica === undefined || master === undefined) return [];
   const decision = outages.find((outage) => outage.master === master)?.decision;
   // That is the purpose of --fix-with-unreachable-masters, and the repair names these slots.
   if (operationTraits[operation].choosesSuccessors && decision?.action === 'give-up') return [];
-  if (isUp(master) && (keysOf(master) === 0 || hasAllWritesOf(heir, master))) return [];
-  return loss(master, heir, writesMissed(topology, heir, master));
+  if (isUp(master) && (keysOf(master) === 0 || hasAllWritesOf(promotedReplica, master))) return [];
+  return loss(master, promotedReplica, writesMissed(topology, promotedReplica, master));
 }
 
 function greatest(losses: readonly Loss[]): Loss[] {

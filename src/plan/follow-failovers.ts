@@ -14,7 +14,7 @@ import {
   type Topology,
   viewsOf,
 } from '../cluster/model/topology.ts';
-import { isDeposed } from '../cluster/outages/broken-moves.ts';
+import { isDemoted } from '../cluster/outages/broken-moves.ts';
 import { rangesOf, type SlotRange, SlotSet } from '../protocol/slots/slot-set.ts';
 import type { NodeLine, OpenSlot } from '../protocol/text/nodes.ts';
 import { hasTrait } from '../protocol/text/releases.ts';
@@ -125,9 +125,14 @@ export function withSuccessions(found: Topology, plan: Plan): Topology {
   const moves = stepsOf(plan.steps, 'move-slots').flatMap((step) => followStep(step, now) ?? []);
   const topology = withMissedClaims(found, stepsOf(moves, 'move-slots'));
   if (successions.length === 0) return topology;
-  const heirs = new Map(successions.map(({ former, master }) => [former.id, master.id]));
-  const heirOf = ({ slot, nodeId }: OpenSlot): OpenSlot => ({ slot, nodeId: heirs.get(nodeId) ?? nodeId });
-  const connected = viewsOf(topology).filter(({ id }) => !heirs.has(id) || !isDeposed(topology, id));
+  const promotedReplicas = new Map(successions.map(({ former, master }) => [former.id, master.id]));
+  const promotedReplicaOf = ({ slot, nodeId }: OpenSlot): OpenSlot => ({
+    slot,
+    nodeId: promotedReplicas.get(nodeId) ?? nodeId,
+  });
+  const connected = viewsOf(topology).filter(
+    ({ id }) => !promotedReplicas.has(id) || !isDemoted(topology, id),
+  );
   const views = connected.map((view) => ({
     ...view,
     lines: view.lines.map((line): NodeLine => {
@@ -137,12 +142,12 @@ export function withSuccessions(found: Topology, plan: Plan): Topology {
           ...(lineIn(view, former.id)?.slots ?? []),
           ...unownedImports(view, former),
         ]);
-      const slots = heirs.has(line.id) ? [] : [...line.slots, ...inherited];
+      const slots = promotedReplicas.has(line.id) ? [] : [...line.slots, ...inherited];
       return {
         ...line,
         slots: SlotSet.fromRanges(slots).ranges(),
-        migrating: line.migrating.map(heirOf),
-        importing: line.importing.map(heirOf),
+        migrating: line.migrating.map(promotedReplicaOf),
+        importing: line.importing.map(promotedReplicaOf),
       };
     }),
   }));

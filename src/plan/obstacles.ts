@@ -1,6 +1,6 @@
 /** Finds cluster problems that make a change unsafe. Pure. */
 
-import { curesOf, withMergedCauses } from '../cluster/findings/diagnosis.ts';
+import { directRemediesOf, withMergedCauses } from '../cluster/findings/diagnosis.ts';
 import type { Finding } from '../cluster/findings/finding.ts';
 import { findProblems } from '../cluster/findings/health.ts';
 import { stillPassing } from '../cluster/model/readiness.ts';
@@ -157,10 +157,10 @@ function refuse(doing: string, topology: Topology, needs: Needs): void {
     stillPassing(topology).length > 0;
   const isMasterDown = findings.some(({ kind }) => kind === 'master-unavailable');
   const otherwise = isMasterDown ? 'masters-unreachable' : 'cluster-unhealthy';
-  const parts = [...findings.map(({ message }) => asState(message)), ...curesOf(findings)];
-  // A symptom has the cure of its cause.
-  const cures = new Set(findings.flatMap(({ cure }) => (cure ? adviceKey(cure) : [])));
-  const causes = all.filter((one) => findings.includes(one) || cures.has(adviceKey(one.cure)));
+  const parts = [...findings.map(({ message }) => asState(message)), ...directRemediesOf(findings)];
+  // A symptom has the remedy of its cause.
+  const directRemedies = new Set(findings.flatMap(({ cure }) => (cure ? adviceKey(cure) : [])));
+  const causes = all.filter((one) => findings.includes(one) || directRemedies.has(adviceKey(one.cure)));
   throw refusal(
     doing,
     isSettling ? 'cluster-unsettled' : otherwise,

@@ -11,7 +11,7 @@ interface OperationTraits {
   readonly readsJournals: boolean;
   /** After a stall of trib, its moves continue under a new lock. */
   readonly continuesAfterStall: boolean;
-  /** Problems of the cluster do not outdate its plan: it is there to mend them, or they pass when its new nodes have joined. */
+  /** Problems of the cluster do not outdate its plan: it is there to repair them, or they pass when its new nodes have joined. */
   readonly worksOnProblems: boolean;
   /** At the end, the engine verifies that its new nodes are still members. The others end with a check of their own. */
   readonly confirmsNewMembers: boolean;
@@ -30,8 +30,8 @@ interface OperationTraits {
    * plan for that.
    */
   readonly mayBeRepeated: boolean | 'with-saved-plan';
-  /** The same command takes up the plan that an earlier run has left (cli/runs/repetition.ts). */
-  readonly takesUpEarlierPlan: boolean;
+  /** The same command resumes the plan that an earlier run has left (cli/runs/repetition.ts). */
+  readonly resumesEarlierPlan: boolean;
   /**
    * Lost keys and moves that have not been judged yet do not stop it, because operators run it after a loss.
    */
@@ -70,7 +70,7 @@ const keepsTopology: OperationTraits = {
   reviewsFailovers: false,
   replacesEarlierPlans: false,
   mayBeRepeated: true,
-  takesUpEarlierPlan: false,
+  resumesEarlierPlan: false,
   followsLosses: false,
   isUrgent: false,
   choosesSuccessors: false,
@@ -82,7 +82,7 @@ const keepsTopology: OperationTraits = {
 const changesRoles: OperationTraits = {
   ...keepsTopology,
   needsLease: true,
-  takesUpEarlierPlan: true,
+  resumesEarlierPlan: true,
 };
 const movesSlots: OperationTraits = { ...changesRoles, readsJournals: true, continuesAfterStall: true };
 const needsItsPlan = { mayBeRepeated: 'with-saved-plan' } as const;
@@ -99,7 +99,7 @@ export const operationTraits: Readonly<Record<PlanOperation, OperationTraits>> =
     ...movesSlots,
     worksOnProblems: true,
     continuesAfterStall: false,
-    takesUpEarlierPlan: false,
+    resumesEarlierPlan: false,
     followsLosses: true,
     isUrgent: true,
     choosesSuccessors: true,
@@ -118,14 +118,14 @@ export const operationTraits: Readonly<Record<PlanOperation, OperationTraits>> =
     expectsRestarts: true,
     replacesEarlierPlans: true,
     mayBeRepeated: false,
-    takesUpEarlierPlan: false,
+    resumesEarlierPlan: false,
   },
   'set-timeout': { ...keepsTopology, replacesEarlierPlans: true },
   'config-set': keepsTopology,
   'acl-sync': keepsTopology,
   // These would write keys again that clients have deleted meanwhile.
   restore: { ...keepsTopology, mayBeRepeated: false, endsWithItsSteps: true },
-  import: { ...keepsTopology, mayBeRepeated: false, takesUpEarlierPlan: true },
+  import: { ...keepsTopology, mayBeRepeated: false, resumesEarlierPlan: true },
   // A deletion may have been stopped because its pattern was wrong.
   'delete-keys': { ...keepsTopology, replacesEarlierPlans: true, mayBeRepeated: false },
   sync: { ...keepsTopology, expectsRestarts: true },

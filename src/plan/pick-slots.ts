@@ -18,7 +18,7 @@ export interface Wanted {
 /** Largest difference at which sums of fractions count as equal. */
 export const tolerance = 1e-6;
 
-interface Run {
+interface SlotRun {
   readonly slots: readonly number[];
   readonly load: number;
 }
@@ -27,7 +27,7 @@ interface Run {
 export function pickSlots(own: SlotSet, targetOwn: SlotSet, loads: SlotLoads, wanted: Wanted): number[] {
   const picked: number[] = [];
   let left = wanted;
-  const take = ({ slots, load }: Run): void => {
+  const take = ({ slots, load }: SlotRun): void => {
     for (const slot of slots) {
       own.delete(slot);
       targetOwn.add(slot);
@@ -81,7 +81,7 @@ function takeFrom(
   end: End,
   loads: SlotLoads,
   wanted: Wanted,
-  take: (run: Run) => void,
+  take: (run: SlotRun) => void,
 ): void {
   const slots: number[] = [];
   let sum = 0;
@@ -98,7 +98,7 @@ function takeFrom(
   if (used > 0) take({ slots: slots.slice(0, used), load: sum });
 }
 
-function whole(range: SlotRange, loads: SlotLoads): Run {
+function whole(range: SlotRange, loads: SlotLoads): SlotRun {
   const slots = Array.from({ length: range.last - range.first + 1 }, (_, index) => range.first + index);
   return { slots, load: loadIn(range, loads) };
 }

@@ -11,7 +11,7 @@ import {
   slotOwners,
   type Topology,
 } from '../cluster/model/topology.ts';
-import { hasDeposed, isPromotedOver } from '../cluster/outages/broken-moves.ts';
+import { hasDemoted, isPromotedOver } from '../cluster/outages/broken-moves.ts';
 import type { Plan, Shard } from './plan.ts';
 import { mastersIn, type Step, type StepOf, stepsOf } from './steps/kinds.ts';
 import { distinctNodes, idsOf, type NodeRef, refTo } from './steps/step-kind.ts';
@@ -85,7 +85,7 @@ export function masterNow(node: NodeRef, topology: Topology, shards: readonly Sh
   const found = nodeById(topology, node.id);
   const own = shards.map((shard) => idsOf(nodesOfShard(shard))).filter((ids) => ids.includes(node.id));
   const isMember = (id: string): boolean => id === node.id || own.some((ids) => ids.includes(id));
-  const elected = topology.nodes.find((other) => found && isMember(other.id) && hasDeposed(other, found));
+  const elected = topology.nodes.find((other) => found && isMember(other.id) && hasDemoted(other, found));
   if (elected !== undefined) return refTo(elected);
   // A target that had no slots, or some that its replica had not heard of, stays a master beside its successor.
   const promoted = topology.nodes.find(

@@ -135,11 +135,11 @@ function refuseLockout({ source, target }: WithSource<Flow>, users: string[]): P
 
 function judgeUsers(
   flow: WithSource<Flow>,
-  { plan, topology, newcomers, usersInUse, options }: Facts,
+  { plan, topology, joiningNodes, usersInUse, options }: Facts,
 ): PreflightResult[] {
   const { source, target } = flow;
-  const [newSource, newcomer] = [source, target].map(({ id }) =>
-    newcomers?.find(({ setup }) => setup.node.id === id),
+  const [newSource, joiningNode] = [source, target].map(({ id }) =>
+    joiningNodes?.find(({ setup }) => setup.node.id === id),
   );
   // The users of a node that has yet to join are no model for the members.
   if (newSource !== undefined) return [];
@@ -147,7 +147,7 @@ function judgeUsers(
   if (target.users === undefined) return [unread('ACL users', target, 'ACL LIST')];
   const isSameVersion = brandedVersion(source.info) === brandedVersion(target.info);
   // The rule "setup" has those that a new node can get.
-  const covered = newcomer === undefined ? [] : differencesOf(newcomer).users;
+  const covered = joiningNode === undefined ? [] : differencesOf(joiningNode).users;
   const wanted = new Map([...source.users].filter(([name]) => !covered.includes(name)));
   const { missing, different } = compareUsers(wanted, target.users, isSameVersion);
   const usersThat = (test: typeof refusesLogins): string[] =>
@@ -177,7 +177,7 @@ function judgeUsers(
     ? 'NODE'
     : source.name;
   const remedy =
-    source.id === '' || newcomer !== undefined
+    source.id === '' || joiningNode !== undefined
       ? `Applications may be refused on ${target.name} until you run ACL SETUSER there.`
       : say`Applications may be refused on ${target.name}. If the users of ${from} are the right ones, copy them to all members of the cluster: ${advice`trib acl sync HOST:PORT --from ${from}`}`;
   return messages.map((message) => warning(message, remedy));

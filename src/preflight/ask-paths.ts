@@ -98,15 +98,15 @@ async function ofBus({ plan: { steps }, topology }: Scope, ask: Ask): Promise<Br
   const ends = [...new Set(await Promise.all(nodes.map(ask)))].filter((end) => end !== undefined);
   if (ends.length < 2) return [];
   const views = viewsOf(topology);
-  const newcomers = ends.filter(({ view }) => isAlone({ view }));
+  const joiningNodes = ends.filter(({ view }) => isAlone({ view }));
   const faults = [
     ...busFaults(ends),
     ...addressFaults(ends, views),
-    ...newcomers.flatMap((end) => twinFault(end, ends) ?? []),
+    ...joiningNodes.flatMap((end) => twinFault(end, ends) ?? []),
   ];
   const surprises = [
-    ...(joins.length > 0 ? [] : newcomers.flatMap((end) => bindOrderFault(end, end.reached) ?? [])),
-    ...(leavesLoopback(newcomers, topology) ? neighborFaults(ends) : []),
+    ...(joins.length > 0 ? [] : joiningNodes.flatMap((end) => bindOrderFault(end, end.reached) ?? [])),
+    ...(leavesLoopback(joiningNodes, topology) ? neighborFaults(ends) : []),
   ];
   return [
     ...faults.map((fault) => ({
@@ -189,14 +189,14 @@ async function ofHiddenBus({ plan, topology }: Scope, pool: ClientPool): Promise
 function addressFaults(ends: readonly AskedEnd[], views: readonly NodeView[]): PathFault[] {
   const known = ends.map(({ view }) => knownIp(views, view.id));
   const members = ends.filter((_, at) => known[at] !== undefined);
-  const newcomers = ends.filter((_, at) => known[at] === undefined);
+  const joiningNodes = ends.filter((_, at) => known[at] === undefined);
   const remote = ends.filter(({ reached }) => isRoutable(reached) && !isOfThisMachine(reached));
-  if (remote.length === 0) return newcomers.flatMap((end) => aliasFault(end) ?? []);
+  if (remote.length === 0) return joiningNodes.flatMap((end) => aliasFault(end) ?? []);
   if (new Set(ends.map(({ reached }) => reached)).size === 1) return [];
   const [member] = members;
   if (member === undefined || known.some((host) => host !== undefined && !isLoopback(host)))
-    return newcomers.flatMap((end) => loopbackFault(end) ?? []);
-  return newcomers
+    return joiningNodes.flatMap((end) => loopbackFault(end) ?? []);
+  return joiningNodes
     .filter((end) => remote.includes(end) && !members.some(({ reached }) => reached === end.reached))
     .map(({ name }) => ({
       cause: `the members know each other at loopback addresses, and ${name} is on another host`,
@@ -288,7 +288,7 @@ async function ofProtection(
     ...[...stepsOf(plan.steps, 'take-slots'), ...stepsOf(plan.steps, 'adopt')].map(({ node }) => node.id),
   ]);
   const joining = (await Promise.all(joiningIn(plan).map(ask))).filter((end) => end !== undefined);
-  const [members, newcomers] = await Promise.all([
+  const [members, joiningNodes] = await Promise.all([
     filterAsync(
       topology.nodes.filter(({ id }) => concerned.has(id)),
       (node) => isProtectedMember(pool, node),
@@ -297,7 +297,7 @@ async function ofProtection(
       refusesOtherHosts(pool, view, network.announcedIp),
     ),
   ]);
-  return [...members, ...newcomers.map(({ view }) => view)].map((node) => ({
+  return [...members, ...joiningNodes.map(({ view }) => view)].map((node) => ({
     effect: 'Applications on other hosts would be refused',
     cause: `${nameOfNode(node)} is in protected mode without a password`,
     remedy: unprotectRemedy(node),

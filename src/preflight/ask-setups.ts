@@ -24,7 +24,7 @@ import { noFailover } from '../steps/temporary-settings.ts';
 import { askSettings } from '../survey/ask-settings.ts';
 import { askRewrite, type RewriteRisk, sideEffectsOf } from '../survey/rewrite-risk.ts';
 import { isHandOver, lockedOutByMove } from './applications.ts';
-import type { Flow, NewcomerFacts, SetupFacts } from './facts.ts';
+import type { Flow, JoiningNodeFacts, SetupFacts } from './facts.ts';
 import { differencesOf, setupFor } from './joining-nodes.ts';
 
 /** Undefined for other plans. Throws a TribError. */
@@ -49,22 +49,22 @@ export async function askSetupFacts(
 }
 
 /** Throws a TribError. */
-export async function askNewcomers(
+export async function askJoiningNodes(
   plan: Plan,
   topology: Topology,
   { pool, options: { copySetup } }: Context,
-): Promise<NewcomerFacts[]> {
+): Promise<JoiningNodeFacts[]> {
   const joins = stepsOf(plan.steps, 'join').filter(({ node }) => !hasJoined(node, topology));
   const restarted = restartedNewNodes(plan, topology).filter(({ node }) => hasJoined(node, topology));
   if (joins.length + restarted.length === 0) return [];
-  const { askSetup, partsForNewcomer } = await import('../survey/setups.ts');
-  const asking = [...joins, ...restarted].map(async (one): Promise<NewcomerFacts[]> => {
+  const { askSetup, partsForJoiningNode } = await import('../survey/setups.ts');
+  const asking = [...joins, ...restarted].map(async (one): Promise<JoiningNodeFacts[]> => {
     const { node } = one;
     const isMember = 'modelId' in one;
     const first = isMember ? nodeById(topology, one.modelId) : undefined;
     const member = first !== undefined && isUp(first) ? first : modelFor(node, plan, topology);
     if (member === undefined) return [];
-    const parts = { ...partsForNewcomer, categories: setupFor(node.id, plan) !== undefined };
+    const parts = { ...partsForJoiningNode, categories: setupFor(node.id, plan) !== undefined };
     const [model, setup] = await Promise.all([
       askSetup(pool, refTo(member), parts),
       askSetup(pool, node, parts),
@@ -122,14 +122,14 @@ function modelFor({ id }: NodeRef, plan: Plan, topology: Topology): ClusterNode 
 
 export async function askUsersInUse(
   plan: Plan,
-  newcomers: readonly NewcomerFacts[],
+  joiningNodes: readonly JoiningNodeFacts[],
   flows: readonly Flow[],
   topology: Topology,
   { pool }: Context,
 ): Promise<string[]> {
   const mayLack =
     isHandOver(plan) ||
-    newcomers.some((one) => differencesOf(one).users.length > 0) ||
+    joiningNodes.some((one) => differencesOf(one).users.length > 0) ||
     flows.some((flow) => lockedOutByMove(flow, plan, topology).length > 0);
   const masters = mayLack ? slotHolders(topology).filter(isUp) : [];
   return (await Promise.all(masters.map((one) => usersOn(pool.at(one))))).flat();

@@ -39,7 +39,7 @@ export interface Facts {
   readonly copying?: Copying | undefined;
   readonly outlook: Outlook;
   readonly setups?: SetupFacts | undefined;
-  readonly newcomers?: readonly NewcomerFacts[];
+  readonly joiningNodes?: readonly JoiningNodeFacts[];
   /** The users with which applications are logged in to the masters. Only asked if a node may lack one. */
   readonly usersInUse?: readonly string[];
   readonly rewriteRisks?: readonly RewriteRisk[];
@@ -133,7 +133,7 @@ export interface SetupFacts {
 }
 
 /** About a node that has yet to join, or that an earlier run has added and that has restarted since. */
-export interface NewcomerFacts {
+export interface JoiningNodeFacts {
   readonly setup: Setup;
   /** That of the member which it should be like. */
   readonly model: Setup;

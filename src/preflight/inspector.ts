@@ -21,7 +21,7 @@ import { overwrittenLibraries } from './applications.ts';
 import { askModuleFacts } from './ask-modules.ts';
 import { askBrokenPaths } from './ask-paths.ts';
 import { askServer } from './ask-server.ts';
-import { askNewcomers, askRewriteRisks, askSetupFacts, askUsersInUse } from './ask-setups.ts';
+import { askJoiningNodes, askRewriteRisks, askSetupFacts, askUsersInUse } from './ask-setups.ts';
 import { chooseDialect } from './choose-engine.ts';
 import { LettuceFinder } from './client-libraries.ts';
 import { hasRules } from './compactions.ts';
@@ -154,8 +154,8 @@ export class Inspector {
         askOutlook(present, topology, pool),
         askLeftovers({ dialect, routes: flows, topology }, this.#context),
       ]);
-      const [newcomers, dataFiles] = await Promise.all([
-        askNewcomers(plan, topology, this.#context),
+      const [joiningNodes, dataFiles] = await Promise.all([
+        askJoiningNodes(plan, topology, this.#context),
         askDataFiles(plan, topology, this.#context),
       ]);
       const facts = {
@@ -163,9 +163,9 @@ export class Inspector {
         outlook,
         modules: await askModuleFacts({ plan: present, topology, flows, outlook }, answers, connect),
         setups: await askSetupFacts(plan, topology, this.#context),
-        newcomers,
+        joiningNodes,
         dataFiles,
-        usersInUse: await askUsersInUse(plan, newcomers, flows, topology, this.#context),
+        usersInUse: await askUsersInUse(plan, joiningNodes, flows, topology, this.#context),
         rewriteRisks: await askRewriteRisks(plan, topology, this.#context),
         fragileStreams: await this.#streams.find(flows, connect),
         unreadableStreams: await this.#streamLengths.find(flows, connect),

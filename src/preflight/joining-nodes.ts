@@ -11,7 +11,7 @@ import type { CopySetup } from '../plan/steps/copy-setup.ts';
 import { stepsOf } from '../plan/steps/kinds.ts';
 import { shownValue } from '../plan/steps/set-config.ts';
 import { isSecretSetting } from '../protocol/text/directives.ts';
-import type { Facts, NewcomerFacts } from './facts.ts';
+import type { Facts, JoiningNodeFacts } from './facts.ts';
 import { changedRights, unsupportedRoles } from './logins.ts';
 import { forEach, note, type Rule, refused, unknown, warning, withReason } from './rule.ts';
 
@@ -27,7 +27,7 @@ const copiedSettings = [
 
 const copiedParts = ['roles', 'users', 'settings'] as const;
 
-const remedyFor = ({ isMember }: NewcomerFacts): Remedy =>
+const remedyFor = ({ isMember }: JoiningNodeFacts): Remedy =>
   withFlag(`To copy them${isMember ? '' : ' before it joins'}, add --copy-setup.`, '--copy-setup');
 
 /** The users of `model` that are missing in `own`, have no password there, or would refuse all clients. */
@@ -49,7 +49,7 @@ export function lockedOutUsers(model: Users, own: Users): string[] {
   );
 }
 
-export function differencesOf({ model, setup }: NewcomerFacts): CopySetup {
+export function differencesOf({ model, setup }: JoiningNodeFacts): CopySetup {
   const users = setup.denied.includes('users') ? [] : usersToCopy(model.users, setup.users);
   const roles = setup.denied.includes('users') ? [] : differingNames('roles', model, setup);
   const isCopied = (name: string) =>
@@ -68,10 +68,10 @@ export function differencesOf({ model, setup }: NewcomerFacts): CopySetup {
 }
 
 /** The steps that the plan lacks. */
-export function setupSteps({ newcomers = [], plan }: Facts): CopySetup[] {
-  return newcomers.flatMap((newcomer) => {
-    const step = differencesOf(newcomer);
-    const isNeeded = copiedParts.some((part) => step[part]?.length) || newcomer.isUnsaved;
+export function setupSteps({ joiningNodes = [], plan }: Facts): CopySetup[] {
+  return joiningNodes.flatMap((joiningNode) => {
+    const step = differencesOf(joiningNode);
+    const isNeeded = copiedParts.some((part) => step[part]?.length) || joiningNode.isUnsaved;
     return isNeeded && !setupFor(step.target.id, plan) ? step : [];
   });
 }
@@ -85,22 +85,22 @@ export const setupRule: Rule = {
   reason: 'service-at-risk',
   holds: 'The new nodes have the users and settings of the cluster, or the plan copies them.',
   judge: (facts) =>
-    forEach(facts.newcomers ?? [], (newcomer) => {
-      const step = setupFor(newcomer.setup.node.id, facts.plan);
+    forEach(facts.joiningNodes ?? [], (joiningNode) => {
+      const step = setupFor(joiningNode.setup.node.id, facts.plan);
       if (step === undefined)
         return [
-          ...(openDoor(newcomer) ?? lackingUsers(newcomer, facts)),
-          ...otherRoles(newcomer),
-          ...otherSettings(newcomer),
-          ...unread(newcomer, facts),
+          ...(openDoor(joiningNode) ?? lackingUsers(joiningNode, facts)),
+          ...otherRoles(joiningNode),
+          ...otherSettings(joiningNode),
+          ...unread(joiningNode, facts),
         ];
       return [
-        ...unsupportedRoles(step.roles ?? [], newcomer.model, newcomer.setup),
-        ...step.users.flatMap((user) => changedRights(user, newcomer.model, newcomer.setup)),
-        ...unplanned(newcomer, step),
-        ...uncopied(newcomer, step),
-        ...uncopiedLines(newcomer.model).map((message) => warning(message)),
-        ...unread(newcomer, facts),
+        ...unsupportedRoles(step.roles ?? [], joiningNode.model, joiningNode.setup),
+        ...step.users.flatMap((user) => changedRights(user, joiningNode.model, joiningNode.setup)),
+        ...unplanned(joiningNode, step),
+        ...uncopied(joiningNode, step),
+        ...uncopiedLines(joiningNode.model).map((message) => warning(message)),
+        ...unread(joiningNode, facts),
       ];
     }),
 };
@@ -109,28 +109,28 @@ export const setupRule: Rule = {
  * Refuses a new node that lacks a password of the cluster. Anybody who reaches it could read the keys that it gets, or
  * make it a replica to get them.
  */
-function openDoor(newcomer: NewcomerFacts): PreflightResult[] | undefined {
-  const { model, setup } = newcomer;
-  const open = differencesOf(newcomer).users.filter((name) => isOpen(setup, name) && !isOpen(model, name));
+function openDoor(joiningNode: JoiningNodeFacts): PreflightResult[] | undefined {
+  const { model, setup } = joiningNode;
+  const open = differencesOf(joiningNode).users.filter((name) => isOpen(setup, name) && !isOpen(model, name));
   if (open.length === 0) return undefined;
   const message = `${nameOfRef(setup.node)} lacks the password of the ${listOf('ACL user', open)} of ${nameOfRef(model.node)}, so anybody could read the keys there.`;
-  return [withReason(refused(message, [remedyFor(newcomer)]), 'data-at-risk')];
+  return [withReason(refused(message, [remedyFor(joiningNode)]), 'data-at-risk')];
 }
 
-function lackingUsers(newcomer: NewcomerFacts, facts: Facts): PreflightResult[] {
+function lackingUsers(joiningNode: JoiningNodeFacts, facts: Facts): PreflightResult[] {
   const { plan, flows, options, usersInUse = [] } = facts;
-  const { source, target, users } = differencesOf(newcomer);
+  const { source, target, users } = differencesOf(joiningNode);
   const lacking = users.filter(
-    (name) => name === 'default' || newcomer.model.users.get(name)?.includes('on'),
+    (name) => name === 'default' || joiningNode.model.users.get(name)?.includes('on'),
   );
   if (lacking.length === 0) return [];
-  const what = lacking.every((name) => newcomer.setup.users.has(name)) ? 'the login of the' : 'the';
+  const what = lacking.every((name) => joiningNode.setup.users.has(name)) ? 'the login of the' : 'the';
   const message = `${nameOfRef(target)} lacks ${what} ${listOf('ACL user', lacking)} of ${nameOfRef(source)}.`;
-  const remedy = remedyFor(newcomer);
+  const remedy = remedyFor(joiningNode);
   const willServe = flows.some(({ way, target: { id } }) => id === target.id && way !== 'replicate');
   // If no application is connected now, assume that any user of the replaced master is needed.
   const isUnknown = usersInUse.length === 0 && plan.operation === 'replace-node';
-  const inUse = lockedOutUsers(newcomer.model.users, newcomer.setup.users).filter((name) =>
+  const inUse = lockedOutUsers(joiningNode.model.users, joiningNode.setup.users).filter((name) =>
     isUnknown ? name !== 'default' : usersInUse.includes(name),
   );
   if (!willServe || inUse.length === 0 || options.allowDowntime) return [warning(message, remedy)];
@@ -147,31 +147,31 @@ function lackingUsers(newcomer: NewcomerFacts, facts: Facts): PreflightResult[] 
   ];
 }
 
-function otherRoles(newcomer: NewcomerFacts): PreflightResult[] {
-  const { source, target, roles } = differencesOf(newcomer);
+function otherRoles(joiningNode: JoiningNodeFacts): PreflightResult[] {
+  const { source, target, roles } = differencesOf(joiningNode);
   if (roles === undefined) return [];
   return [
     warning(
       `${nameOfRef(target)} differs from ${nameOfRef(source)} in the ${listOf('ACL role', roles)}.`,
-      remedyFor(newcomer),
+      remedyFor(joiningNode),
     ),
   ];
 }
 
-function otherSettings(newcomer: NewcomerFacts): PreflightResult[] {
-  const { model, setup } = newcomer;
-  const texts = differencesOf(newcomer).settings.map((name) =>
+function otherSettings(joiningNode: JoiningNodeFacts): PreflightResult[] {
+  const { model, setup } = joiningNode;
+  const texts = differencesOf(joiningNode).settings.map((name) =>
     isSecretSetting(name)
       ? name
       : `${name} ${shownValue(settingOf(setup, name))} instead of ${shownValue(settingOf(model, name))}`,
   );
   const message = `${nameOfRef(setup.node)} has other settings than ${nameOfRef(model.node)}: ${texts.join('; ')}.`;
-  return texts.length === 0 ? [] : [warning(message, remedyFor(newcomer))];
+  return texts.length === 0 ? [] : [warning(message, remedyFor(joiningNode))];
 }
 
 /** What has changed since the step was planned, or could not be read then. */
-function unplanned(newcomer: NewcomerFacts, step: CopySetup): PreflightResult[] {
-  const now = differencesOf(newcomer);
+function unplanned(joiningNode: JoiningNodeFacts, step: CopySetup): PreflightResult[] {
+  const now = differencesOf(joiningNode);
   const names = copiedParts.flatMap((part) =>
     (now[part] ?? []).filter((name) => !step[part]?.includes(name)),
   );
@@ -179,13 +179,13 @@ function unplanned(newcomer: NewcomerFacts, step: CopySetup): PreflightResult[] 
   return names.length === 0 ? [] : [refused(message, 'Make a new plan.')];
 }
 
-function uncopied({ model, setup }: NewcomerFacts, { settings }: CopySetup): PreflightResult[] {
+function uncopied({ model, setup }: JoiningNodeFacts, { settings }: CopySetup): PreflightResult[] {
   const names = diffSettings([model, setup]).flatMap(({ name }) => (settings.includes(name) ? [] : name));
   const message = `${nameOfRef(setup.node)} also differs from ${nameOfRef(model.node)} in the ${listOf('setting', names)}, which trib does not copy.`;
   return names.length === 0 ? [] : [note(message)];
 }
 
-function unread({ model, setup }: NewcomerFacts, { options }: Facts): PreflightResult[] {
+function unread({ model, setup }: JoiningNodeFacts, { options }: Facts): PreflightResult[] {
   return (options.copySetup === true ? [model, setup] : []).flatMap(({ node, denied }) =>
     denied
       .filter((part) => part !== 'categories')

@@ -26,8 +26,8 @@ export const persistenceRule: Rule = {
   },
 };
 
-function isJoining({ target }: Flow, { newcomers = [] }: Facts): boolean {
-  return newcomers.some(({ setup }) => setup.node.id === target.id);
+function isJoining({ target }: Flow, { joiningNodes = [] }: Facts): boolean {
+  return joiningNodes.some(({ setup }) => setup.node.id === target.id);
 }
 
 /** True if the keys would lose their persistence on the target. */

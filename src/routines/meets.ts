@@ -19,7 +19,7 @@ import { askNetwork, memberIp } from '../survey/peer-address.ts';
 export const maxExtraPairs = 500;
 /** A node that hangs must not delay the MEETs of others. */
 const answerTimeoutMs = 1000;
-const maxWitnesses = 3;
+const maxAskedNodes = 3;
 /** A move must go on with the successor of a dead target before that returns. */
 const once: RequestOptions = { waitMs: 0 };
 
@@ -42,7 +42,7 @@ export async function introduce(pairs: readonly Pair[], context: Means): Promise
     const peers = view.lines
       .filter(({ id }) => id !== node.id && listedIp(view, id))
       .filter(isSettled)
-      .slice(0, maxWitnesses);
+      .slice(0, maxAskedNodes);
     const lines = peers.map((peer) => lineOn(peerOfLine(peer), node.id).catch(ifFailed(undefined)));
     return (await Promise.all(lines)).some((line) => line?.ip === ip);
   };

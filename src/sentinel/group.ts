@@ -93,7 +93,7 @@ export interface ServerView {
   readonly info?: InfoFields | undefined;
   /** Present if a check has found that it holds writes. */
   readonly pause?: Pause | undefined;
-  /** True if a check has waited in vain for a connected replica to apply what its master had. */
+  /** True if a check has waited without success for a connected replica to apply what its master had. */
   readonly isStalled?: boolean | undefined;
 }
 

@@ -42,7 +42,7 @@ export function mayPass({ kind }: GroupFinding): boolean {
 function watchesNothing({ seed, masters }: Group): GroupFinding[] {
   if (masters.length > 0) return [];
   const name = nameOf({ address: seed });
-  const cure = say`Name one: ${advice`trib call ${name} sentinel monitor mymaster HOST PORT 2`}.`;
+  const remedy = say`Name one: ${advice`trib call ${name} sentinel monitor mymaster HOST PORT 2`}.`;
   const message = `Sentinel ${name} watches no master.`;
-  return [found('no-master', 'error', undefined, message, [{ address: seed }], cure)];
+  return [found('no-master', 'error', undefined, message, [{ address: seed }], remedy)];
 }

@@ -58,8 +58,8 @@ function votes(watched: WatchedMaster, watchers: readonly Watcher[], group: Grou
   const findings: GroupFinding[] = [];
   if (watchers.length < majority) {
     const message = `Only ${watchers.length} of ${voters} Sentinels of ${name} ${verb}. No replica can be promoted: that takes ${majority}.`;
-    const cure = say`Start the other Sentinels. ${resetRemedy(group, name)}`;
-    findings.push(found('no-majority', 'error', watched, message, sentinelsOf(watchers), cure));
+    const remedy = say`Start the other Sentinels. ${resetRemedy(group, name)}`;
+    findings.push(found('no-majority', 'error', watched, message, sentinelsOf(watchers), remedy));
   }
   // Without a majority, a quorum above the number of Sentinels is the only further cause.
   const reachable = watchers.length < majority ? voters : watchers.length;
@@ -71,11 +71,11 @@ function votes(watched: WatchedMaster, watchers: readonly Watcher[], group: Grou
       ? `only ${counted(voters, 'Sentinel')} ${voters === 1 ? 'watches' : 'watch'} it`
       : `only ${watchers.length} of ${voters} ${verb}`;
   const message = `The quorum of ${name} is ${quorum}, but ${reason}. Its failure would have no consequence.`;
-  const cure =
+  const remedy =
     quorum > voters
       ? say`Lower the quorum: ${advice`trib call ${formatAddress(group.seed)} sentinel set ${name} quorum ${majority}`}.`
       : 'Start the other Sentinels.';
-  return [...findings, found('no-quorum', 'error', watched, message, sentinelsOf(unmet), cure)];
+  return [...findings, found('no-quorum', 'error', watched, message, sentinelsOf(unmet), remedy)];
 }
 
 function disagreements(watched: WatchedMaster, watchers: readonly Watcher[]): GroupFinding[] {
@@ -88,8 +88,8 @@ function disagreements(watched: WatchedMaster, watchers: readonly Watcher[]): Gr
     ([opinion, its]) => `${opinion} according to ${namesOf(sentinelsOf(its))}`,
   );
   const message = `Sentinels disagree about the master of ${name}: ${opinions.join('; ')}.`;
-  const cure = `If it lasts longer than a few seconds, open the port of ${nameOf(master)} to all Sentinels: they exchange the epoch through it.`;
-  return [found('disagreement', 'error', watched, message, sentinelsOf(watchers), cure)];
+  const remedy = `If it lasts longer than a few seconds, open the port of ${nameOf(master)} to all Sentinels: they exchange the epoch through it.`;
+  return [found('disagreement', 'error', watched, message, sentinelsOf(watchers), remedy)];
 }
 
 function strangers(watched: WatchedMaster, watchers: readonly Watcher[]): GroupFinding[] {
@@ -102,8 +102,8 @@ function strangers(watched: WatchedMaster, watchers: readonly Watcher[]): GroupF
     const unaware = others.filter((other) => other.sentinel.id !== sentinel.id);
     if (unaware.length === 0) return [];
     const message = `Sentinel ${nameOf(sentinel)} is not known to ${namesOf(sentinelsOf(unaware))}.`;
-    const cure = say`Open the port of ${nameOf(master)} to both: Sentinels find each other through the master. If it requires a password, each of them needs it: ${advice`redis-cli -h ${sentinel.address.host} -p ${sentinel.address.port} sentinel set ${name} auth-pass PASSWORD`}.`;
-    return [found('unknown-sentinel', 'error', watched, message, [sentinel], cure)];
+    const remedy = say`Open the port of ${nameOf(master)} to both: Sentinels find each other through the master. If it requires a password, each of them needs it: ${advice`redis-cli -h ${sentinel.address.host} -p ${sentinel.address.port} sentinel set ${name} auth-pass PASSWORD`}.`;
+    return [found('unknown-sentinel', 'error', watched, message, [sentinel], remedy)];
   });
 }
 
@@ -113,9 +113,9 @@ function sameIds({ sentinels }: Group): GroupFinding[] {
     .filter(([id, its]) => id !== '' && its.length > 1)
     .map(([, its]) => {
       const message = `Sentinels ${namesOf(its)} have the same ID, so they ignore each other.`;
-      const cure =
+      const remedy =
         'Stop all but one, delete the line "sentinel myid" from their configuration files, and start them again.';
-      return found('same-id', 'error', undefined, message, its, cure);
+      return found('same-id', 'error', undefined, message, its, remedy);
     });
 }
 
@@ -124,9 +124,9 @@ function inTilt({ sentinels }: Group): GroupFinding[] {
     .filter(({ view }) => view?.tilt === true)
     .map((sentinel) => {
       const message = `Sentinel ${nameOf(sentinel)} is in TILT mode: its clock jumped or it was blocked, so it takes no action.`;
-      const cure =
+      const remedy =
         'It ends after 30 s without such a jump. If it returns, check the clock and the load of this host.';
-      return found('tilt', 'warning', undefined, message, [sentinel], cure);
+      return found('tilt', 'warning', undefined, message, [sentinel], remedy);
     });
 }
 
@@ -139,8 +139,8 @@ function stale(watched: WatchedMaster, watchers: readonly Watcher[], group: Grou
     if (!isListed || watchers.some((other) => other.sentinel === sentinel)) return [];
     const reason = sentinel.view === undefined ? 'does not answer' : `no longer watches ${name}`;
     const message = `Sentinel ${nameOf(sentinel)} ${reason}, but still counts as a voter for ${name}.`;
-    const cure = say`${sentinel.view === undefined ? 'Start it again. ' : ''}${resetRemedy(group, name)}`;
-    return [found('stale-sentinel', 'warning', watched, message, [sentinel], cure)];
+    const remedy = say`${sentinel.view === undefined ? 'Start it again. ' : ''}${resetRemedy(group, name)}`;
+    return [found('stale-sentinel', 'warning', watched, message, [sentinel], remedy)];
   });
 }
 
@@ -150,8 +150,8 @@ function tooFew(watched: WatchedMaster, watchers: readonly Watcher[], group: Gro
   if (voters >= fewest) return [];
   const { host, port } = master.address;
   const message = `Only ${counted(voters, 'Sentinel')} ${voters === 1 ? 'watches' : 'watch'} ${name}. If ${voters === 1 ? 'it' : 'one'} fails, no replica can be promoted.`;
-  const cure = say`Start Sentinels on other hosts until there are ${fewest}, with this line in their configuration: ${advice`sentinel monitor ${name} ${host} ${port} 2`}.`;
-  return [found('few-sentinels', 'warning', watched, message, group.sentinels, cure)];
+  const remedy = say`Start Sentinels on other hosts until there are ${fewest}, with this line in their configuration: ${advice`sentinel monitor ${name} ${host} ${port} 2`}.`;
+  return [found('few-sentinels', 'warning', watched, message, group.sentinels, remedy)];
 }
 
 function atRisk(watched: WatchedMaster, watchers: readonly Watcher[], group: Group): GroupFinding[] {
@@ -161,7 +161,7 @@ function atRisk(watched: WatchedMaster, watchers: readonly Watcher[], group: Gro
   return [...groupBy(watchers, ({ sentinel }) => sentinel.address.host)].flatMap(([host, there]) => {
     if (voters - there.length >= majorityOf(voters)) return [];
     const message = `If host ${host} fails, ${there.length} of ${voters} Sentinels of ${name} fail with it. The rest is no majority, so no replica can be promoted.`;
-    const cure = 'Run each Sentinel on a host of its own.';
-    return [found('majority-at-risk', 'warning', watched, message, sentinelsOf(there), cure)];
+    const remedy = 'Run each Sentinel on a host of its own.';
+    return [found('majority-at-risk', 'warning', watched, message, sentinelsOf(there), remedy)];
   });
 }

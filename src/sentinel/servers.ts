@@ -79,30 +79,37 @@ function masterProblems(group: Group, watched: WatchedMaster): GroupFinding[] {
   const wait = advice`trib wait ${formatAddress(group.seed)}`;
   if (master.view === undefined && !ofMaster.some(({ view }) => isMissed(view))) {
     const message = `${own} cannot be reached from here (${reasonOf(master)}), although the Sentinels reach it. Clients get this address from them.`;
-    const cure = say`If clients cannot reach it either, announce another address: set replica-announce-ip on each server, then name the master by it on each Sentinel: ${advice`sentinel remove ${name}`} and ${advice`sentinel monitor ${name} HOST PORT QUORUM`}.`;
-    return [found('unreachable-address', 'error', watched, message, [master], cure)];
+    const remedy = say`If clients cannot reach it either, announce another address: set replica-announce-ip on each server, then name the master by it on each Sentinel: ${advice`sentinel remove ${name}`} and ${advice`sentinel monitor ${name} HOST PORT QUORUM`}.`;
+    return [found('unreachable-address', 'error', watched, message, [master], remedy)];
   }
   if (master.view === undefined) {
     const canReplace =
       watchers.length >= majorityOf(votersOf(watchers)) && candidatesIn(group, watched).length > 0;
-    const cure = canReplace
+    const remedy = canReplace
       ? say`The Sentinels replace it: ${wait}.${candidatesIn(group, watched).some(isOfUnknownAge) ? ' Copy its files before you start it again: they may choose a replica with older data, which it then copies.' : ''}`
       : 'The Sentinels cannot replace it; the other problems give the reason. Start it again only with its data: a master that returns empty empties its replicas.';
     return [
-      found('master-down', 'error', watched, `${own} does not answer (${reasonOf(master)}).`, [master], cure),
+      found(
+        'master-down',
+        'error',
+        watched,
+        `${own} does not answer (${reasonOf(master)}).`,
+        [master],
+        remedy,
+      ),
     ];
   }
   if (master.view.role === 'replica') {
     const { master: other } = master.view;
     const message = `${own} is a replica of ${other === undefined ? 'another server' : formatAddress(other)}.`;
-    const cure = say`The Sentinels promote a replica if this lasts: ${wait}.`;
-    return [found('wrong-role', 'error', watched, message, [master], cure)];
+    const remedy = say`The Sentinels promote a replica if this lasts: ${wait}.`;
+    return [found('wrong-role', 'error', watched, message, [master], remedy)];
   }
   if (suspecting.length === 0) return [];
   const by = namesOf(sentinelsOf(suspecting));
   const message = `${own} answers, but is down according to ${by}.`;
-  const cure = say`Open its port to these Sentinels. If it requires a password, they need it: ${advice`trib call ${formatAddress(group.seed)} sentinel set ${name} auth-pass PASSWORD`}.`;
-  return [found('reported-down', 'error', watched, message, [master], cure)];
+  const remedy = say`Open its port to these Sentinels. If it requires a password, they need it: ${advice`trib call ${formatAddress(group.seed)} sentinel set ${name} auth-pass PASSWORD`}.`;
+  return [found('reported-down', 'error', watched, message, [master], remedy)];
 }
 
 /** Unlike the nodes of a cluster, Sentinels promote such a replica. */
@@ -111,8 +118,8 @@ function oldCopies(watched: WatchedMaster): GroupFinding[] {
   if (master.view !== undefined) return [];
   return replicas.filter(isOfUnknownAge).map((replica) => {
     const message = `Replica ${nameOf(replica)} has not been connected to its master since it started, so its data may be of any age. Its promotion discards every write of ${nameOf(master)} that is not in the file that it has loaded.`;
-    const cure = `Start ${nameOf(master)} with its data before a replica is promoted, or copy its files before you start it.`;
-    return found('unknown-age', 'warning', watched, message, [replica], cure);
+    const remedy = `Start ${nameOf(master)} with its data before a replica is promoted, or copy its files before you start it.`;
+    return found('unknown-age', 'warning', watched, message, [replica], remedy);
   });
 }
 
@@ -141,8 +148,8 @@ export function divergence(
     const message = `${counts} Whether the master has lost writes is unknown.`;
     return found('other-history', 'warning', watched, message, nodes, saveAdvice(replica));
   }
-  const cure = say`${saveAdvice(replica)} To continue with them, which discards what the master has written since: ${forceAdvice(group, watched, replica)}.`;
-  return found('master-lost-data', 'error', watched, counts, nodes, cure);
+  const remedy = say`${saveAdvice(replica)} To continue with them, which discards what the master has written since: ${forceAdvice(group, watched, replica)}.`;
+  return found('master-lost-data', 'error', watched, counts, nodes, remedy);
 }
 
 /** Copies that the next synchronization would overwrite with less data. */
@@ -158,21 +165,21 @@ function betterCopies(group: Group, watched: WatchedMaster): GroupFinding[] {
   if (lack === undefined) return [];
   const best = bestCopy(watched, contenders);
   const keep = `Copy the files of ${nameOf(master)} before you start it.`;
-  const cure =
+  const remedy =
     best === undefined || contenders.includes(best)
       ? keep
       : say`${saveAdvice(best)} Then promote it: ${forceAdvice(group, watched, best)}. ${keep}`;
   const message = `The Sentinels would promote a replica with old data: ${lack}`;
-  return [found('old-candidate', 'error', watched, message, contenders, cure)];
+  return [found('old-candidate', 'error', watched, message, contenders, remedy)];
 }
 
 function refusedWrites(group: Group, watched: WatchedMaster): GroupFinding[] {
   const { name, master } = watched;
   return writeObstaclesOf(master, formatAddress(group.seed)).map(
-    ({ severity, predicate, remedy, inGroup }) => {
+    ({ severity, predicate, remedy: own, inGroup }) => {
       const message = `Master ${name} (${nameOf(master)}) ${predicate}.`;
-      const cure = describeRemedy(inGroup ?? remedy);
-      return found('refuses-writes', severity, watched, message, [master], cure);
+      const remedy = describeRemedy(inGroup ?? own);
+      return found('refuses-writes', severity, watched, message, [master], remedy);
     },
   );
 }
@@ -209,20 +216,20 @@ function candidateProblems(group: Group, watched: WatchedMaster): GroupFinding[]
   const { name, master, replicas } = watched;
   const { host, port } = master.address;
   if (replicas.length === 0) {
-    const cure = say`Make an empty server its replica: ${advice`redis-cli -h HOST -p PORT replicaof ${host} ${port}`}.`;
+    const remedy = say`Make an empty server its replica: ${advice`redis-cli -h HOST -p PORT replicaof ${host} ${port}`}.`;
     const message = `Master ${name} (${nameOf(master)}) has no replica that could take over.`;
-    return [found('master-without-replica', 'warning', watched, message, [master], cure)];
+    return [found('master-without-replica', 'warning', watched, message, [master], remedy)];
   }
   if (candidatesIn(group, watched).length > 0) return [];
   const severity = master.view === undefined ? 'error' : 'warning';
   const message = `No replica of ${name} can be promoted. ${describeUnfit(group, watched, replicas)}.`;
   const isByPriority = replicas.every(({ view }) => view?.priority === 0);
   const chosen = replicas.find((replica) => !isOfUnknownAge(replica));
-  const cure =
+  const remedy =
     isByPriority && chosen !== undefined
       ? say`Allow one: ${redisCli(chosen, 'config', 'set', 'replica-priority', '100')}.`
       : undefined;
-  return [found('no-candidate', severity, watched, message, replicas, cure)];
+  return [found('no-candidate', severity, watched, message, replicas, remedy)];
 }
 
 function replicaProblems(group: Group, watched: WatchedMaster, replica: Server): GroupFinding[] {
@@ -238,12 +245,12 @@ function replicaProblems(group: Group, watched: WatchedMaster, replica: Server):
       watched.configEpoch > 0 && lastSeen(group.sentinels, replica.address) === undefined;
     if (isSuspected) {
       const message = `${own} of ${name} does not answer (${reasonOf(replica)}).`;
-      const cure = say`${hasMissedFailover ? 'It has not answered since the failover. If its files may have writes that the new master lacks, copy them: it overwrites them when it starts. ' : ''}Start it again. ${resetRemedy(group, name)}`;
-      return [found('stale-replica', 'warning', watched, message, [replica], cure)];
+      const remedy = say`${hasMissedFailover ? 'It has not answered since the failover. If its files may have writes that the new master lacks, copy them: it overwrites them when it starts. ' : ''}Start it again. ${resetRemedy(group, name)}`;
+      return [found('stale-replica', 'warning', watched, message, [replica], remedy)];
     }
     const message = `${own} of ${name} cannot be reached from here (${reasonOf(replica)}), although the Sentinels reach it.`;
-    const cure = say`If clients cannot reach it either, announce another address: ${redisCli(replica, 'config', 'set', 'replica-announce-ip', 'ADDRESS')}.`;
-    return [found('unreachable-address', 'warning', watched, message, [replica], cure)];
+    const remedy = say`If clients cannot reach it either, announce another address: ${redisCli(replica, 'config', 'set', 'replica-announce-ip', 'ADDRESS')}.`;
+    return [found('unreachable-address', 'warning', watched, message, [replica], remedy)];
   }
   if (!follows(replica, watched)) {
     const instead =
@@ -255,9 +262,9 @@ function replicaProblems(group: Group, watched: WatchedMaster, replica: Server):
       master.view === undefined
         ? ''
         : say` If not, and its own keys are not needed: ${redisCli(replica, 'replicaof', master.address.host, String(master.address.port))}.`;
-    const cure = say`The Sentinels correct this after some seconds.${otherwise}`;
+    const remedy = say`The Sentinels correct this after some seconds.${otherwise}`;
     const message = `${nameOf(replica)} should be a replica of ${name} (${nameOf(master)}), but ${instead}.`;
-    return [found('other-master', 'warning', watched, message, [replica], cure)];
+    return [found('other-master', 'warning', watched, message, [replica], remedy)];
   }
   return [...linkProblems(group, watched, replica), ...priorityNote(watched, replica)];
 }
@@ -279,16 +286,16 @@ function linkProblems(group: Group, watched: WatchedMaster, replica: Server): Gr
     const message = `${own} has not been connected to its master ${nameOf(master)}${since}.`;
     // Where trib can read the passwords, a wrong one is a finding of its own.
     const guess = view.settings === undefined ? '; often masterauth is missing or wrong' : '';
-    const cure = `See the log of the replica${guess}.`;
-    return [found('replica-without-link', 'warning', watched, message, [replica], cure)];
+    const remedy = `See the log of the replica${guess}.`;
+    return [found('replica-without-link', 'warning', watched, message, [replica], remedy)];
   }
   const lagBytes = (master.view.offset ?? 0) - (view.offset ?? 0);
   if (view.isStalled === true && lagBytes <= tolerableLagBytes) {
     const isPreferred = contendersAmong(candidatesIn(group, watched)).every((one) => one === replica);
     const risk = isPreferred ? ' If the master fails, the Sentinels may promote it without them.' : '';
     const message = `${own} is connected to its master ${nameOf(master)}, but has not applied the last ${lagBytes} bytes of writes.${risk}`;
-    const cure = say`See its log and its load. If it was paused by mistake: ${redisCli(replica, 'client', 'unpause')}.`;
-    return [found('replica-behind', 'warning', watched, message, [replica], cure)];
+    const remedy = say`See its log and its load. If it was paused by mistake: ${redisCli(replica, 'client', 'unpause')}.`;
+    return [found('replica-behind', 'warning', watched, message, [replica], remedy)];
   }
   if (lagBytes <= tolerableLagBytes) return [];
   const message = `${own} is ${(lagBytes / 1e6).toFixed(1)} MB behind its master ${nameOf(master)}.`;
@@ -300,8 +307,8 @@ function priorityNote(watched: WatchedMaster, replica: Server): GroupFinding[] {
   const isOnly = watched.replicas.every(({ view }) => view?.priority === 0);
   if (replica.view?.priority !== 0 || isOnly) return [];
   const message = `Replica ${nameOf(replica)} is never promoted: its replica-priority is 0.`;
-  const cure = say`If that is not intended: ${redisCli(replica, 'config', 'set', 'replica-priority', '100')}.`;
-  return [found('never-promoted', 'note', watched, message, [replica], cure)];
+  const remedy = say`If that is not intended: ${redisCli(replica, 'config', 'set', 'replica-priority', '100')}.`;
+  return [found('never-promoted', 'note', watched, message, [replica], remedy)];
 }
 
 /** True for replicas of the master and for replicas of its replicas. */

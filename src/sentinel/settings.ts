@@ -39,8 +39,8 @@ function differing(group: Group, watched: WatchedMaster): GroupFinding[] {
     );
     if (values === undefined) return [];
     const message = `The Sentinels of ${name} have different values of ${setting}: ${values}.`;
-    const cure = say`${advice`trib call ${formatAddress(group.seed)} sentinel set ${name} ${setting} VALUE`} sets it everywhere.`;
-    return [found('configuration-drift', 'warning', watched, message, sentinelsOf(watchers), cure)];
+    const remedy = say`${advice`trib call ${formatAddress(group.seed)} sentinel set ${name} ${setting} VALUE`} sets it everywhere.`;
+    return [found('configuration-drift', 'warning', watched, message, sentinelsOf(watchers), remedy)];
   });
 }
 
@@ -53,7 +53,7 @@ function wrongPasswords(watched: WatchedMaster): GroupFinding[] {
     const isNow = server.role === 'replica' && closed.includes(watched.master);
     const when = isNow ? '' : ' after a failover';
     const message = `${nameOf(server)} cannot replicate from ${namesOf(closed)}${when}: its masterauth is not their password.`;
-    const cure = say`${redisCli(server, 'config', 'set', 'masterauth', 'PASSWORD')}, and the same in its configuration file.`;
-    return [found('wrong-password', isNow ? 'error' : 'warning', watched, message, [server], cure)];
+    const remedy = say`${redisCli(server, 'config', 'set', 'masterauth', 'PASSWORD')}, and the same in its configuration file.`;
+    return [found('wrong-password', isNow ? 'error' : 'warning', watched, message, [server], remedy)];
   });
 }

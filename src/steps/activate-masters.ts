@@ -5,7 +5,7 @@
 
 import { ReplyError } from '../client/command.ts';
 import { lineIn, type NodeView } from '../cluster/model/topology.ts';
-import { type Outcome, type StepContext, waitFor } from '../context/context.ts';
+import { type StepContext, type StepOutcome, waitFor } from '../context/context.ts';
 import { filterAsync } from '../core/collections.ts';
 import { TribError } from '../core/errors.ts';
 import type { MoveContext } from '../move/context.ts';
@@ -29,7 +29,10 @@ const writePauseMs = 250;
 /** Makes these nodes send their state to the polled one, if that is due. */
 type Nudge = (others: readonly NodeRef[]) => Promise<void>;
 
-export async function activateMasters({ masters }: ActivateMasters, context: MoveContext): Promise<Outcome> {
+export async function activateMasters(
+  { masters }: ActivateMasters,
+  context: MoveContext,
+): Promise<StepOutcome> {
   const waiting = await filterAsync(
     masters,
     async ({ node }) => !isServing(await askNode(context.pool, node)),

@@ -7,7 +7,7 @@
  */
 
 import { isAlone } from '../cluster/model/node-state.ts';
-import { type Outcome, type StepContext, waitFor } from '../context/context.ts';
+import { type StepContext, type StepOutcome, waitFor } from '../context/context.ts';
 import { TribError } from '../core/errors.ts';
 import type { Adopt } from '../plan/steps/adopt.ts';
 import { nameOfRef } from '../plan/steps/step-kind.ts';
@@ -18,7 +18,7 @@ import { announceSlots } from './claims/announce.ts';
 import { takeSlots } from './claims/run.ts';
 import { join } from './join.ts';
 
-export async function adopt(step: Adopt, context: StepContext): Promise<Outcome> {
+export async function adopt(step: Adopt, context: StepContext): Promise<StepOutcome> {
   const { node, slots, members } = step;
   const client = context.pool.at(node);
   const view = await askNode(context.pool, node);

@@ -1,11 +1,11 @@
 /** Assigns unassigned slots to a node with CLUSTER ADDSLOTS. */
 
-import type { Outcome, StepContext } from '../context/context.ts';
+import type { StepContext, StepOutcome } from '../context/context.ts';
 import type { AssignSlots } from '../plan/plan.ts';
 import { SlotSet } from '../protocol/slots/slot-set.ts';
 import { askNode } from '../survey/ask-node.ts';
 
-export async function assignSlots(step: AssignSlots, context: StepContext): Promise<Outcome> {
+export async function assignSlots(step: AssignSlots, context: StepContext): Promise<StepOutcome> {
   const holder = step.through ?? step.node;
   const view = await askNode(context.pool, holder);
   // The node may already have taken them over.

@@ -1,6 +1,6 @@
 /** Cancels a failed atomic migration of Redis on the ends that keep it. */
 
-import type { Outcome, StepContext } from '../context/context.ts';
+import type { StepContext, StepOutcome } from '../context/context.ts';
 import { cancelTask, taskOf } from '../move/atomic/tasks.ts';
 import type { CancelMigration } from '../plan/steps/cancel-migration.ts';
 import { isStuck } from '../protocol/text/slot-migrations.ts';
@@ -8,7 +8,7 @@ import { isStuck } from '../protocol/text/slot-migrations.ts';
 export async function cancelMigration(
   { id, nodes }: CancelMigration,
   { pool }: StepContext,
-): Promise<Outcome> {
+): Promise<StepOutcome> {
   let isCancelled = false;
   for (const node of nodes) {
     const client = pool.at(node);

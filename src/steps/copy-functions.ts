@@ -4,7 +4,7 @@
  */
 
 import { isDeepStrictEqual } from 'node:util';
-import type { Outcome, StepContext } from '../context/context.ts';
+import type { StepContext, StepOutcome } from '../context/context.ts';
 import { advice, say } from '../core/advice.ts';
 import { TribError } from '../core/errors.ts';
 import { warning } from '../events/events.ts';
@@ -14,7 +14,7 @@ import { serverOfPlan } from '../survey/addresses.ts';
 import { librariesOf, visibleLibrariesOf } from '../survey/libraries.ts';
 import { poolOfSource } from '../transfer/source.ts';
 
-export async function copyFunctions(step: CopyFunctions, context: StepContext): Promise<Outcome> {
+export async function copyFunctions(step: CopyFunctions, context: StepContext): Promise<StepOutcome> {
   const source = context.pool.at(step.source);
   const target = context.pool.at(step.target);
   const wanted = await visibleLibrariesOf(source);
@@ -38,7 +38,7 @@ export async function copyFunctions(step: CopyFunctions, context: StepContext): 
 }
 
 /** Never replaces a library that the target has. */
-export async function copyLibraries(step: CopyLibraries, context: StepContext): Promise<Outcome> {
+export async function copyLibraries(step: CopyLibraries, context: StepContext): Promise<StepOutcome> {
   const { pool } = context;
   const target = pool.at(step.target);
   const present = await librariesOf(target);

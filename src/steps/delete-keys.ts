@@ -1,6 +1,6 @@
 /** Deletes the keys that pass a filter with UNLINK, wherever their slots are. Running it again deletes the rest. */
 
-import type { Outcome, StepContext } from '../context/context.ts';
+import type { StepContext, StepOutcome } from '../context/context.ts';
 import { allEnded } from '../core/all-ended.ts';
 import { counted } from '../core/counted.ts';
 import { unavoidable } from '../core/unavoidable.ts';
@@ -18,7 +18,7 @@ import type { KeyName } from '../transfer/write/entries.ts';
 const countLastsMs = 1000;
 
 /** Throws a TribError ("unsafe") if far more keys match than the plan says, and Interrupted. */
-export async function deleteKeys(step: DeleteKeys, context: StepContext): Promise<Outcome> {
+export async function deleteKeys(step: DeleteKeys, context: StepContext): Promise<StepOutcome> {
   const data = await openClusterOf(step.nodes, context);
   const deletion = new Deletion(step, data, context);
   try {
@@ -101,7 +101,7 @@ class Deletion {
       while (names.length > 0 && !hasFailed) {
         const room = maxDeleted(this.#step) - this.deleted - this.#underWay;
         if (room <= 0) throw this.#tooMany();
-        const some = names.splice(0, Math.min(room, pace?.portionKeys ?? room));
+        const some = names.splice(0, Math.min(room, pace?.keysPerRequest ?? room));
         this.#underWay += some.length;
         await pace?.pass(some.length, signal);
         // A key may have changed while it waited for its turn.

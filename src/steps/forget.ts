@@ -5,7 +5,7 @@
 
 import { ifSilent } from '../client/command.ts';
 import { isFailing, isSettled } from '../cluster/model/merge.ts';
-import { type Outcome, type StepContext, stillWaiting, waitFor } from '../context/context.ts';
+import { type StepContext, type StepOutcome, stillWaiting, waitFor } from '../context/context.ts';
 import { advice, say } from '../core/advice.ts';
 import { TribError } from '../core/errors.ts';
 import { warning } from '../events/events.ts';
@@ -37,7 +37,7 @@ interface Answer {
   readonly lines: readonly NodeLine[] | undefined;
 }
 
-export async function forget(step: Forget, context: MoveContext): Promise<Outcome> {
+export async function forget(step: Forget, context: MoveContext): Promise<StepOutcome> {
   // Once it is forgotten, the node could join again by itself, so it redirects as a member.
   await redirectClients(step.id, context);
   let [sent, slowRounds] = [false, 0];
@@ -152,7 +152,7 @@ async function untilDispensable(
   { node, lines }: Answer,
   step: Forget,
   context: MoveContext,
-): Promise<Outcome> {
+): Promise<StepOutcome> {
   if (lines === undefined) return 'already';
   const outcome = await untilReplaced(node, step.nodes, context);
   return outcome === 'done' ? outcome : untilCopyIsSpare(node, lines, context, context.received);

@@ -12,7 +12,7 @@ import { otherNetworkFault } from '../cluster/addresses/paths.ts';
 import { isSettled } from '../cluster/model/merge.ts';
 import type { NodeView } from '../cluster/model/topology.ts';
 import { lineIn } from '../cluster/model/topology.ts';
-import type { Outcome, StepContext } from '../context/context.ts';
+import type { StepContext, StepOutcome } from '../context/context.ts';
 import { TribError } from '../core/errors.ts';
 import { warning } from '../events/events.ts';
 import { type NodeRef, nameOfRef } from '../plan/plan.ts';
@@ -31,7 +31,7 @@ interface Member {
   readonly displaced?: OtherServer | undefined;
 }
 
-export async function join({ node, members }: Join, context: StepContext): Promise<Outcome> {
+export async function join({ node, members }: Join, context: StepContext): Promise<StepOutcome> {
   let displaced: OtherServer | undefined;
   let failed: NodeRef[] = [];
   const outcome = await untilLinked(context, {

@@ -16,7 +16,7 @@ import {
   createRules,
   type Family,
   familiesOf,
-  type Outcome,
+  type RuleOutcome,
   rulesWith,
 } from '../transfer/series/create-rules.ts';
 import { inDataSet, rulesFrom } from '../transfer/series/read-rules.ts';
@@ -44,7 +44,7 @@ export async function keepRules(step: KeepRules, context: StepContext): Promise<
   } finally {
     data.close();
   }
-  const having = (outcome: Outcome): CompactionRule[] =>
+  const having = (outcome: RuleOutcome): CompactionRule[] =>
     results.flatMap(({ family, reply }) => rulesWith(family, reply, outcome));
   const [created, gaps] = [having('created'), having('gap')];
   if (created.length > 0) emit(note(aboutRules(created, 'had to be created again')));

@@ -7,7 +7,7 @@ import { reasonToWait } from '../client/command.ts';
 import { type Peer, peerOfLine } from '../client/peer.ts';
 import { whyBehind } from '../cluster/model/readiness.ts';
 import { lineIn, type NodeView } from '../cluster/model/topology.ts';
-import { type Outcome, reportingWait, type StepContext } from '../context/context.ts';
+import { reportingWait, type StepContext, type StepOutcome } from '../context/context.ts';
 import { advice, say } from '../core/advice.ts';
 import { TribError } from '../core/errors.ts';
 import { DataWait, joinLimit } from '../data-wait/wait.ts';
@@ -26,7 +26,7 @@ const answering = { timeoutMs: 2000, waitMs: 0 };
 
 interface Demand {
   /** Members that can report it as failed. */
-  readonly witnesses: readonly NodeRef[];
+  readonly askedNodes: readonly NodeRef[];
   /** It must have the data of its shard. */
   readonly needsCopy: boolean;
   /** Begins an error: "X stays in the cluster, because Y". */
@@ -38,11 +38,11 @@ export async function untilReplaced(
   leaving: NodeRef,
   members: readonly NodeRef[],
   context: StepContext,
-): Promise<Outcome> {
-  let outcome: Outcome = 'already';
+): Promise<StepOutcome> {
+  let outcome: StepOutcome = 'already';
   for (const node of replacementsOf(leaving, context.plan)) {
     const subject = `${nameOfRef(leaving)} stays in the cluster, because its replacement ${nameOfRef(node)}`;
-    const { waited } = await untilInPlace(node, { witnesses: members, needsCopy: true, subject }, context);
+    const { waited } = await untilInPlace(node, { askedNodes: members, needsCopy: true, subject }, context);
     if (waited === 'done') outcome = waited;
   }
   return outcome;
@@ -64,9 +64,9 @@ function replacementsOf(leaving: NodeRef, plan: StepContext['plan']): NodeRef[] 
 /** For the end of a plan. Throws a TribError. */
 export async function confirmNewMembers(context: StepContext): Promise<void> {
   const { operation, steps } = context.plan;
-  const confirm = async (node: NodeRef, witnesses: readonly NodeRef[]): Promise<void> => {
+  const confirm = async (node: NodeRef, askedNodes: readonly NodeRef[]): Promise<void> => {
     const subject = `${nameOfRef(node)} has joined the cluster, but`;
-    const { view } = await untilInPlace(node, { witnesses, needsCopy: false, subject }, context);
+    const { view } = await untilInPlace(node, { askedNodes, needsCopy: false, subject }, context);
     if (operation === 'add-node') warnIfMigrated(view, context);
   };
   for (const { node, members } of operationTraits[operation].confirmsNewMembers ? stepsOf(steps, 'join') : [])
@@ -89,11 +89,11 @@ function warnIfMigrated(view: NodeView | undefined, { plan, pool, emit }: StepCo
 /** Waits for a node that restarts or copies its master, but not for one that the cluster has marked as failed. */
 async function untilInPlace(
   node: NodeRef,
-  { witnesses, needsCopy, subject }: Demand,
+  { askedNodes, needsCopy, subject }: Demand,
   context: StepContext,
-): Promise<{ readonly waited: Outcome; readonly view: NodeView | undefined }> {
+): Promise<{ readonly waited: StepOutcome; readonly view: NodeView | undefined }> {
   const { pool, plan } = context;
-  const others = witnesses.filter(({ id }) => id !== node.id);
+  const others = askedNodes.filter(({ id }) => id !== node.id);
   const hint = say`See: ${advice`trib check ${nameOfRef(others[0] ?? node)}`}`;
   const giveUp = (reason: string) =>
     new TribError('timeout', `${subject} is not ready: ${reason}.`, { hint });

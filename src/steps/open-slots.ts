@@ -1,7 +1,7 @@
 /** Opens slots between two masters, and closes slots on one, with CLUSTER SETSLOT if still necessary. */
 
 import { openSlotsOf } from '../cluster/slots/replica-slots.ts';
-import { type Outcome, type StepContext, waitFor } from '../context/context.ts';
+import { type StepContext, type StepOutcome, waitFor } from '../context/context.ts';
 import { TribError } from '../core/errors.ts';
 import { setSlots, setStable } from '../move/protocol.ts';
 import { warnOfHiddenKeys } from '../move/recovery/hidden-keys.ts';
@@ -16,7 +16,7 @@ import { fetchOwnNode } from '../survey/cluster-nodes.ts';
 export async function openSlotsBetween(
   { source, target, slots }: OpenSlots,
   { pool, emit }: StepContext,
-): Promise<Outcome> {
+): Promise<StepOutcome> {
   const [giver, taker] = [pool.at(source), pool.at(target)];
   const [own, other] = await Promise.all([fetchOwnNode(giver), fetchOwnNode(taker)]);
   if (!isMaster(own)) return 'already';
@@ -37,7 +37,7 @@ export async function openSlotsBetween(
 export async function closeSlots(
   { node, state, otherId, slots }: CloseSlots,
   { pool }: StepContext,
-): Promise<Outcome> {
+): Promise<StepOutcome> {
   const client = pool.at(node);
   const own = await fetchOwnNode(client);
   if (!isMaster(own)) return 'already';
@@ -54,7 +54,7 @@ export async function closeSlots(
 export async function closeOnReplica(
   { replica, master, slots }: CloseOnReplica,
   context: StepContext,
-): Promise<Outcome> {
+): Promise<StepOutcome> {
   const [follower, leader] = [context.pool.at(replica), context.pool.at(master)];
   const wanted = SlotSet.fromRanges(slots);
   const leftOpen = async (): Promise<number[]> => {

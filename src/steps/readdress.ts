@@ -5,7 +5,7 @@
 
 import { listedIp } from '../cluster/addresses/listed-addresses.ts';
 import { lineIn } from '../cluster/model/topology.ts';
-import { type Outcome, type StepContext, stillWaiting, waitFor } from '../context/context.ts';
+import { type StepContext, type StepOutcome, stillWaiting, waitFor } from '../context/context.ts';
 import { TribError } from '../core/errors.ts';
 import { nameOfRef } from '../plan/plan.ts';
 import type { Readdress } from '../plan/steps/readdress.ts';
@@ -18,7 +18,10 @@ const repeatAfterMs = 500;
 /** Routes that lead elsewhere do not change with time. */
 const limitMs = 15_000;
 
-export async function readdress({ node, ip, members }: Readdress, context: StepContext): Promise<Outcome> {
+export async function readdress(
+  { node, ip, members }: Readdress,
+  context: StepContext,
+): Promise<StepOutcome> {
   // An address for clients spreads by itself, and a MEET would move the bus to it.
   const clientIps = (await askNetwork(context.pool.at(node)))?.clientIps ?? [];
   let metMs = Number.NEGATIVE_INFINITY;

@@ -13,7 +13,7 @@ import { mergeViews } from '../cluster/model/merge.ts';
 import { type NodeView, nameOfNode } from '../cluster/model/topology.ts';
 import { hasKeysBeyond } from '../cluster/outages/copies.ts';
 import { findSides, rivalry } from '../cluster/outages/sides.ts';
-import { joinLimits, type Outcome, type StepContext } from '../context/context.ts';
+import { joinLimits, type StepContext, type StepOutcome } from '../context/context.ts';
 import { groupBy } from '../core/collections.ts';
 import { TribError } from '../core/errors.ts';
 import { poll } from '../core/poll.ts';
@@ -36,13 +36,13 @@ const banMs = 60_000;
 /** Each node sends a packet at least once a second, so a ban shows within this time. */
 const banShowsWithinMs = 3000;
 
-export async function reconnect({ nodes, forgotten }: Reconnect, context: StepContext): Promise<Outcome> {
+export async function reconnect({ nodes, forgotten }: Reconnect, context: StepContext): Promise<StepOutcome> {
   const views = (await poll(() => tryAskNodes(context.pool, nodes), {
     ...joinLimits(context),
     until: (answer) => typeof answer !== 'string',
     giveUp: (reason) => new TribError('timeout', `Some nodes do not answer: ${reason as string}.`),
   })) as readonly NodeView[];
-  if (context.options.allowDataLoss !== true) refuseRivals(views);
+  if (context.options.allowDataLoss !== true) refuseConcurrentRuns(views);
   const mayBeBanned =
     forgotten === true && views.some((view) => hasTrait(versionFrom(view), 'gossips-forgotten-nodes'));
   const masters = nodes.filter((_, index) => isMaster(ownLineOf(views[index]?.lines ?? [])));
@@ -57,7 +57,7 @@ export async function reconnect({ nodes, forgotten }: Reconnect, context: StepCo
 }
 
 /** A replica may have been elected since the plan was made, unknown to its master. That would delete its keys. */
-export function refuseRivals([first, ...others]: readonly NodeView[]): void {
+export function refuseConcurrentRuns([first, ...others]: readonly NodeView[]): void {
   if (first === undefined) return;
   const { rivals } = findSides(mergeViews(first.address, [first, ...others]), true);
   const rival = rivals.find(({ losesData }) => losesData);
@@ -99,7 +99,7 @@ async function connectAll(
   group: Omit<Group, 'views'>,
   holdMs: number,
   context: StepContext,
-): Promise<Outcome> {
+): Promise<StepOutcome> {
   const { nodes } = group;
   let apartMs = 0;
   return untilLinked(context, {

@@ -3,7 +3,7 @@
  * copy of the master's data, and makes the node forget the others, with which it then reconnects.
  */
 
-import type { Outcome } from '../context/context.ts';
+import type { StepOutcome } from '../context/context.ts';
 import type { MoveContext } from '../move/context.ts';
 import type { Release } from '../plan/steps/release.ts';
 import { askNode } from '../survey/ask-node.ts';
@@ -12,7 +12,7 @@ import { withTimeToFlush } from './flush.ts';
 import { join } from './join.ts';
 import { untilCopyIsSpare } from './spare-copy.ts';
 
-export async function release({ node, members }: Release, context: MoveContext): Promise<Outcome> {
+export async function release({ node, members }: Release, context: MoveContext): Promise<StepOutcome> {
   const view = await askNode(context.pool, node, { memory: true });
   const isReplica = view.lines.find(({ id }) => id === node.id)?.masterId !== undefined;
   if (isReplica) {

@@ -3,7 +3,7 @@
 import { asFailure, ifFailed } from '../client/command.ts';
 import { type Peer, peerOfLine } from '../client/peer.ts';
 import { lineIn } from '../cluster/model/topology.ts';
-import type { Outcome, StepContext } from '../context/context.ts';
+import type { StepContext, StepOutcome } from '../context/context.ts';
 import { advice, orWithFlag, say } from '../core/advice.ts';
 import { Interrupted, TribError } from '../core/errors.ts';
 import { withoutFullStop } from '../core/sentence.ts';
@@ -25,7 +25,7 @@ import { lackingData, maySetConfig, noFailover, setBack, setUnlessAbsent } from 
 export async function replicaFailover(
   { nodes, allow }: ReplicaFailover,
   context: StepContext,
-): Promise<Outcome> {
+): Promise<StepOutcome> {
   if (!allow) {
     // A node that is gone cannot be elected.
     const hold = async (node: NodeRef): Promise<void> => {

@@ -2,7 +2,7 @@
 
 import { ifFailed } from '../client/command.ts';
 import type { ClientPool } from '../client/pool.ts';
-import { joinLimits, type Outcome, type StepContext } from '../context/context.ts';
+import { joinLimits, type StepContext, type StepOutcome } from '../context/context.ts';
 import { filterAsync } from '../core/collections.ts';
 import { poll } from '../core/poll.ts';
 import type { EmptiedMember } from '../plan/hold-followers.ts';
@@ -22,7 +22,7 @@ import {
 export async function replicaMigration(
   { node, allow, emptiedId }: ReplicaMigration,
   context: StepContext,
-): Promise<Outcome> {
+): Promise<StepOutcome> {
   if (emptiedId !== undefined) return allow ? unpin({ node, emptiedId }, context) : pin(node, context);
   const wanted = allow ? 'yes' : 'no';
   if (await isAbsent(node, context)) {
@@ -35,7 +35,7 @@ export async function replicaMigration(
 }
 
 /** A node that does not answer is no reason to stop the plan. */
-async function pin(node: NodeRef, context: StepContext): Promise<Outcome> {
+async function pin(node: NodeRef, context: StepContext): Promise<StepOutcome> {
   if ((await presenceOf(node, context)) !== 'there') return 'already';
   await setUnlessAbsent(node, allowMigration, 'no', context);
   return 'done';

@@ -2,7 +2,7 @@
 
 import { ReplyError, refusal } from '../client/command.ts';
 import { lineIn, type NodeView } from '../cluster/model/topology.ts';
-import { type Outcome, waitFor } from '../context/context.ts';
+import { type StepOutcome, waitFor } from '../context/context.ts';
 import { advice, say } from '../core/advice.ts';
 import { TribError } from '../core/errors.ts';
 import { untilTrimmed } from '../move/atomic/tasks.ts';
@@ -18,7 +18,7 @@ import { isAbsent } from '../survey/presence.ts';
 import { untilMasterAnswers, untilMasterIsReached } from './reach-master.ts';
 import { untilCopyIsSpare } from './spare-copy.ts';
 
-export async function replicate(step: Replicate, context: MoveContext): Promise<Outcome> {
+export async function replicate(step: Replicate, context: MoveContext): Promise<StepOutcome> {
   const outcome = await follow(step, context).catch(async (error: unknown) => {
     // The step that forgets its former master warns of a replica that has failed.
     const isLeftBehind = stepsOf(context.plan.steps, 'forget').some(({ id }) => id === step.formerMasterId);
@@ -32,7 +32,7 @@ export async function replicate(step: Replicate, context: MoveContext): Promise<
   return outcome;
 }
 
-async function follow(step: Replicate, context: MoveContext): Promise<Outcome> {
+async function follow(step: Replicate, context: MoveContext): Promise<StepOutcome> {
   const { node, master } = step;
   const view = await askNode(context.pool, node);
   const masterId = view.lines.find(({ id }) => id === node.id)?.masterId;

@@ -5,7 +5,7 @@
 
 import { ConnectionLost, ifFailed, ifThrown, ReplyError, refusal } from '../client/command.ts';
 import type { NodeView } from '../cluster/model/topology.ts';
-import type { Outcome } from '../context/context.ts';
+import type { StepOutcome } from '../context/context.ts';
 import { counted } from '../core/counted.ts';
 import { TribError } from '../core/errors.ts';
 import { warning } from '../events/events.ts';
@@ -25,7 +25,7 @@ import { emptyFiles, stopSharedSnapshots } from './empty-files.ts';
 import { withTimeToFlush } from './flush.ts';
 import { untilCopyIsSpare } from './spare-copy.ts';
 
-export async function reset({ node }: Reset, context: MoveContext): Promise<Outcome> {
+export async function reset({ node }: Reset, context: MoveContext): Promise<StepOutcome> {
   const name = formatAddress(node.address);
   const view = await viewOf(node, context);
   if (view === undefined) {
@@ -86,7 +86,7 @@ function isDetached({ lines }: NodeView): boolean {
 }
 
 /** Empties the files of a node that is reset, since a run can end while the node still deletes its keys. */
-async function finishEarlierReset(view: NodeView, context: MoveContext): Promise<Outcome> {
+async function finishEarlierReset(view: NodeView, context: MoveContext): Promise<StepOutcome> {
   if (isDetached(view) && view.keyCount === 0) await emptyFiles(view, context);
   return 'already';
 }

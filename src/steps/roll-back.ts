@@ -9,14 +9,14 @@
 import { type Command, ifFailed, ReplyError } from '../client/command.ts';
 import type { NodeClient } from '../client/node-client.ts';
 import { oldCopiesInDoubt, thoseInDoubt } from '../cluster/slots/old-copies.ts';
-import type { Outcome, StepContext } from '../context/context.ts';
+import type { StepContext, StepOutcome } from '../context/context.ts';
 import { advice, say } from '../core/advice.ts';
 import { delay } from '../core/clock.ts';
 import { sumOf } from '../core/collections.ts';
 import { TribError } from '../core/errors.ts';
 import { replicateSlots } from '../move/actions.ts';
 import type { MoveContext } from '../move/context.ts';
-import { EndChanged, type Running, refuseRestarted } from '../move/ends.ts';
+import { EndChanged, type RunningEnds, refuseRestarted } from '../move/ends.ts';
 import { beginAttempt } from '../move/journal/attempt.ts';
 import { BatchLog } from '../move/migrate/batch-log.ts';
 import type { DrainEnds } from '../move/migrate/drain-ends.ts';
@@ -53,7 +53,7 @@ const fullCoverage = 'cluster-require-full-coverage';
  * Returns the rest of the step after an interruption. After a TribError the slots are still open, and served. The journal has
  * the returning keys like those of a move, so that a failure of the owner gets a verdict.
  */
-export async function rollBack(step: RollBack, context: MoveContext): Promise<Outcome | RollBack> {
+export async function rollBack(step: RollBack, context: MoveContext): Promise<StepOutcome | RollBack> {
   const [holder, owner] = [context.pool.at(step.source), context.pool.at(step.target)];
   const [lines, ofOwner, sourceInfo, targetInfo] = await Promise.all([
     fetchNodes(holder),
@@ -140,12 +140,12 @@ async function protect(
   if (hasAppendOnlyFile(info)) return;
   const { runId } = readingOf(info);
   failovers.protect(shard, runId, new SlotSet(slots));
-  if (await failovers.deposes(shard.master, runId))
+  if (await failovers.demotes(shard.master, runId))
     throw new EndChanged(`${nameOfRef(shard.master)} has failed over.`);
 }
 
 async function beginLog(
-  ends: Running & { step: RollBack },
+  ends: RunningEnds & { step: RollBack },
   slots: readonly number[],
   context: MoveContext,
 ): Promise<BatchLog> {
@@ -173,7 +173,7 @@ async function beginLog(
 }
 
 async function drainerOf(
-  running: Running,
+  running: RunningEnds,
   records: Pick<DrainEnds, 'log' | 'leftovers'>,
   lines: readonly NodeLine[],
   context: MoveContext,

@@ -7,7 +7,7 @@ import { ifSilent } from '../client/command.ts';
 import { peerOfLine } from '../client/peer.ts';
 import { isUp } from '../cluster/model/node-state.ts';
 import { nodeById, type Topology } from '../cluster/model/topology.ts';
-import { type Outcome, reportingWait, waitFor, watchElection } from '../context/context.ts';
+import { reportingWait, type StepOutcome, waitFor, watchElection } from '../context/context.ts';
 import { advice, say } from '../core/advice.ts';
 import { TribError } from '../core/errors.ts';
 import type { MoveContext } from '../move/context.ts';
@@ -41,7 +41,7 @@ export async function untilCopyIsSpare(
   seen: readonly NodeLine[],
   context: MoveContext,
   moved = new SlotSet(),
-): Promise<Outcome> {
+): Promise<StepOutcome> {
   const isReplica = ownLineOf(seen)?.masterId !== undefined;
   if (context.orphans.has(node.id) || (!isReplica && moved.size === 0)) return 'already';
   const name = nameOfRef(node);
@@ -98,7 +98,7 @@ async function whyDown(
   // A repair is what follows a loss.
   if (
     !operationTraits[context.plan.operation].followsLosses &&
-    journal.damage.some(({ slots }) => owned.within(slots).size > 0)
+    journal.lossReports.some(({ slots }) => owned.within(slots).size > 0)
   )
     throw new TribError('failed', `${replica ?? 'The node'} keeps its data, because ${name} may lack keys.`);
   return undefined;

@@ -1,6 +1,6 @@
 /** Copies a live data set to the cluster and follows its changes. Running it again continues from the checkpoint. */
 
-import type { Outcome, StepContext } from '../context/context.ts';
+import type { StepContext, StepOutcome } from '../context/context.ts';
 import { TribError } from '../core/errors.ts';
 import type { SyncKeys } from '../plan/steps/sync-keys.ts';
 import { type Address, formatAddress } from '../protocol/text/addresses.ts';
@@ -16,7 +16,7 @@ import { retryUnavailable } from '../transfer/live/retry-unavailable.ts';
 import { Scope } from '../transfer/live/scope.ts';
 
 /** Throws a TribError, and Interrupted, which is how following ends. */
-export function syncKeys(step: SyncKeys, context: StepContext): Promise<Outcome> {
+export function syncKeys(step: SyncKeys, context: StepContext): Promise<StepOutcome> {
   const target = step.masters.map(({ address }) => address);
   return withEnds({ ...step, target, scope: new Scope(step) }, context, async (ends) => {
     refuseOtherSource(step, ends);

@@ -5,7 +5,7 @@
 
 import { whyBehind } from '../cluster/model/readiness.ts';
 import { lineIn, type NodeView, type Replication } from '../cluster/model/topology.ts';
-import type { Outcome, StepContext } from '../context/context.ts';
+import type { StepContext, StepOutcome } from '../context/context.ts';
 import { advice, say } from '../core/advice.ts';
 import { TribError } from '../core/errors.ts';
 import { DataWait, joinLimit } from '../data-wait/wait.ts';
@@ -21,7 +21,7 @@ const answering = { timeoutMs: 1000 };
 export async function waitReplicaSync(
   { replica, master }: WaitReplicaSync,
   context: StepContext,
-): Promise<Outcome> {
+): Promise<StepOutcome> {
   let goal: Replication | undefined;
   const wait = new DataWait(context, joinLimit(context, 'advance'), () => [
     workerOfPlan(replica, context, master),

@@ -9,7 +9,7 @@ import type { NodeClient, RequestOptions } from '../client/node-client.ts';
 import type { ClientPool } from '../client/pool.ts';
 import { isSettled } from '../cluster/model/merge.ts';
 import type { NodeView } from '../cluster/model/topology.ts';
-import type { Outcome, StepContext } from '../context/context.ts';
+import type { StepContext, StepOutcome } from '../context/context.ts';
 import { TribError } from '../core/errors.ts';
 import { DataWait, joinLimit } from '../data-wait/wait.ts';
 import { Conflict } from '../jobs/conflict.ts';
@@ -23,7 +23,7 @@ import { findNodeAt, tryAskNodes } from '../survey/ask-node.ts';
 import { emptyFiles } from './empty-files.ts';
 import { withTimeToFlush } from './flush.ts';
 
-export async function wipe(step: Wipe, context: StepContext): Promise<Outcome> {
+export async function wipe(step: Wipe, context: StepContext): Promise<StepOutcome> {
   const { pool } = context;
   const oldIds = idsOf(wipedBy(step));
   const mayFlush = wipesKeys(step) && context.options.allowDataLoss === true;

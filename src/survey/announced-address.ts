@@ -13,7 +13,7 @@ import { askNetwork, isOfThisMachine } from './peer-address.ts';
 import { askPings, isOverdue, type Pings } from './pings.ts';
 
 const timeoutMs = 2000;
-const maxWitnesses = 3;
+const maxAskedNodes = 3;
 
 /** The faults of those `suspects` whose announced address is wrong, by ID. `members`: the views of their cluster. */
 export async function announcedFaults(
@@ -42,7 +42,9 @@ async function ipFault(
   pingsOf: (view: NodeView) => Promise<Pings>,
 ): Promise<PathFault | undefined> {
   const address = announcedBy(view);
-  const peers = members.filter((peer) => peer.id !== view.id && lineIn(peer, view.id)).slice(0, maxWitnesses);
+  const peers = members
+    .filter((peer) => peer.id !== view.id && lineIn(peer, view.id))
+    .slice(0, maxAskedNodes);
   if (address === undefined || peers.length === 0) return undefined;
   if (!(await Promise.all(peers.map(pingsOf))).every((pings) => isOverdue(pings, view.id))) return undefined;
   const [network, own] = await Promise.all([askNetwork(pool.at(view)), pingsOf(view)]);

@@ -133,7 +133,7 @@ export async function findNodeAt(
 }
 
 const slowMs = 800;
-const maxWitnesses = 3;
+const maxAskedNodes = 3;
 
 /** If `asking` is slow, asks some of the `others` which nodes have failed. That ends the wait for such nodes. */
 export function unlessFailed<Result>(
@@ -142,7 +142,7 @@ export function unlessFailed<Result>(
   asking: Promise<Result>,
 ): Promise<Result> {
   const timer = pool.clock.after(slowMs, () => {
-    for (const { host, port } of others.slice(0, maxWitnesses))
+    for (const { host, port } of others.slice(0, maxAskedNodes))
       fetchNodes(pool.whoeverIsAt({ host, port }), {}).catch(ifFailed([]));
   });
   return asking.finally(() => timer.cancel());

@@ -103,7 +103,7 @@ export async function notClustered(client: NodeClient): Promise<NotClustered> {
 export async function withLastingLinks(pool: ClientPool, topology: Topology): Promise<Topology> {
   const silent = topology.nodes.filter((node) => stateOf(topology, node) === 'unreachable-from-here');
   if (silent.length === 0) return topology;
-  const witnesses: Pings[] = [];
+  const pingsOfPeers: Pings[] = [];
   const confirm = async (node: ClusterNode): Promise<ClusterNode> => {
     const { view } = node;
     if (view === undefined) return node;
@@ -111,7 +111,7 @@ export async function withLastingLinks(pool: ClientPool, topology: Topology): Pr
     if (linked.length === 0) return node;
     const later = await askPings(pool.at(node)).catch(ifFailed(undefined));
     if (later === undefined) return node;
-    witnesses.push(later);
+    pingsOfPeers.push(later);
     const lost = later.lines.filter(({ id, linkState }) => linked.includes(id) && linkState !== 'connected');
     if (lost.length === 0) return node;
     const lines = view.lines.map((line) =>
@@ -121,7 +121,7 @@ export async function withLastingLinks(pool: ClientPool, topology: Topology): Pr
   };
   const nodes = await Promise.all(topology.nodes.map(confirm));
   const mark = (node: ClusterNode): ClusterNode =>
-    silent.includes(node) && node.silenceKind !== 'displaced' && ignoresPings(witnesses, node.id)
+    silent.includes(node) && node.silenceKind !== 'displaced' && ignoresPings(pingsOfPeers, node.id)
       ? { ...node, silenceKind: 'no-pong' }
       : node;
   return { ...topology, nodes: nodes.map(mark) };

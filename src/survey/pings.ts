@@ -34,13 +34,13 @@ export function isOverdue(pings: Pings, id: string): boolean {
 }
 
 /**
- * True if a PING to the node is overdue, and no witness has had a PONG since. One broken link is not enough.
+ * True if a PING to the node is overdue, and no peer has had a PONG since. One broken link is not enough.
  */
-export function ignoresPings(witnesses: readonly Pings[], id: string): boolean {
-  const longestMs = Math.max(...witnesses.map((pings) => waitedMs(pings, id)));
+export function ignoresPings(pingsOfPeers: readonly Pings[], id: string): boolean {
+  const longestMs = Math.max(...pingsOfPeers.map((pings) => waitedMs(pings, id)));
   const hasLaterPong = ({ lines, nowMs }: Pings): boolean =>
     lines.some((line) => line.id === id && nowMs - line.pongReceivedMs < longestMs - toleranceMs);
-  return longestMs > overdueMs && !witnesses.some(hasLaterPong);
+  return longestMs > overdueMs && !pingsOfPeers.some(hasLaterPong);
 }
 
 function waitedMs({ lines, nowMs }: Pings, id: string): number {

@@ -43,12 +43,12 @@ export async function presenceOf(
   return first === 'silent' ? ask() : first;
 }
 
-const maxWitnesses = 3;
+const maxAskedNodes = 3;
 
 /** IDs of the nodes that the first few of these members report as failed. */
 export async function askFailedIds(members: readonly NodeRef[], pool: ClientPool): Promise<Set<string>> {
   const ask = (member: NodeRef) => fetchNodes(pool.at(member), { timeoutMs: 1000 }).catch(ifFailed([]));
-  const lines = (await Promise.all(members.slice(0, maxWitnesses).map(ask))).flat();
+  const lines = (await Promise.all(members.slice(0, maxAskedNodes).map(ask))).flat();
   return new Set(lines.flatMap(({ id, flags }) => (flags.includes('fail') ? id : [])));
 }
 

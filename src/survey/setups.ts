@@ -29,7 +29,7 @@ export const partsForUsers: SetupParts = {
   categories: true,
   optional: ['settings', 'categories'],
 };
-export const partsForNewcomer: SetupParts = {
+export const partsForJoiningNode: SetupParts = {
   settings: ['*'],
   users: true,
   categories: true,

@@ -1,6 +1,6 @@
 /**
  * Collects what has changed on the source and is still to be copied: keys, whole slots, and functions. Names that do not
- * fit into memory are spilled to a file, and each round takes a portion of them.
+ * fit into memory are spilled to a file, and each round takes a chunk of them.
  */
 import { sumOf } from '../core/collections.ts';
 import { expectSystemError } from '../core/expected-errors.ts';
@@ -23,16 +23,16 @@ export interface Rescan {
   sinceMs: number;
 }
 
-/** Names are spilled, and read again, in portions of this size in memory. */
-const usualPortionBytes = 16_000_000;
-/** If names cannot be spilled, memory holds this many portions. Of further keys, only the slots are remembered. */
-const maxPortions = 3;
+/** Names are spilled, and read again, in chunks of this size in memory. */
+const usualChunkBytes = 16_000_000;
+/** If names cannot be spilled, memory holds this many chunks. Of further keys, only the slots are remembered. */
+const maxChunks = 3;
 const bytesPerName = 64;
 
 export class Changes {
   readonly #dir: string;
   readonly #warn: (message: string) => void;
-  readonly #portionBytes: number;
+  readonly #chunkBytes: number;
   #keys = new Map<number, Set<string>>();
   #bytes = 0;
   /** Monotonic time before which none of `#keys` changed. */
@@ -51,10 +51,10 @@ export class Changes {
   heardMs = Number.NEGATIVE_INFINITY;
 
   /** `dir`: the folder for spilled names. */
-  constructor(dir: string, warn: (message: string) => void, portionBytes = usualPortionBytes) {
+  constructor(dir: string, warn: (message: string) => void, chunkBytes = usualChunkBytes) {
     this.#dir = dir;
     this.#warn = warn;
-    this.#portionBytes = portionBytes;
+    this.#chunkBytes = chunkBytes;
   }
 
   get keyCount(): number {
@@ -75,8 +75,8 @@ export class Changes {
   addKey(db: number, key: string, sinceMs = this.heardMs): void {
     if (this.#keys.get(db)?.has(key)) return;
     this.added++;
-    if (this.#bytes > this.#portionBytes) this.#spill();
-    if (this.#failure !== undefined && this.#bytes > maxPortions * this.#portionBytes) {
+    if (this.#bytes > this.#chunkBytes) this.#spill();
+    if (this.#failure !== undefined && this.#bytes > maxChunks * this.#chunkBytes) {
       this.#warn(this.#failure);
       const { copy, sweep } = this.#rescanSince(sinceMs);
       copy.add(keySlot(key));
@@ -99,10 +99,10 @@ export class Changes {
     rescan.sweep.addAll(sweep);
   }
 
-  /** Returns the names in memory and a portion of the spilled ones, each once. Then `confirm`, or add them again. */
+  /** Returns the names in memory and a chunk of the spilled ones, each once. Then `confirm`, or add them again. */
   takeKeys(): KeyName[] {
     if (this.#reading === undefined) [this.#reading, this.#filling] = [this.#filling, undefined];
-    if (this.#reading !== undefined && !this.#isClosed) this.#readPortion(this.#reading);
+    if (this.#reading !== undefined && !this.#isClosed) this.#readChunk(this.#reading);
     const taken = [...this.#keys].flatMap(([db, keys]) => Array.from(keys, (key) => ({ db, key })));
     this.#clearMemory();
     this.#failure = undefined;
@@ -147,8 +147,8 @@ export class Changes {
     }
   }
 
-  #readPortion(file: NameFile): void {
-    const endBytes = this.#bytes + this.#portionBytes;
+  #readChunk(file: NameFile): void {
+    const endBytes = this.#bytes + this.#chunkBytes;
     try {
       while (this.#bytes < endBytes) {
         const names = file.next();

@@ -14,8 +14,8 @@ import { isOutOfMemory, isUnknownCommand } from '../protocol/text/server-replies
 import type { Answer, DataSet } from '../transfer/live/data-set.ts';
 import {
   accepted,
+  keyGroupsOf,
   maxDumpBytes,
-  portionsOf,
   readKeys,
   type SizedKey,
   sizesOf,
@@ -125,7 +125,8 @@ export class Copier {
       const isLarge = (key: SizedKey): boolean =>
         key.bytes === undefined ? large.lastCopy(key) !== undefined : key.bytes >= largeKeyBytes;
       await this.#copySmall(keys.filter((key) => !isLarge(key)));
-      for (const portion of portionsOf(keys.filter(isLarge), largeKeysAtOnce)) await this.#copyLarge(portion);
+      for (const keyGroup of keyGroupsOf(keys.filter(isLarge), largeKeysAtOnce))
+        await this.#copyLarge(keyGroup);
       onProgress(some.length);
     }
   }
@@ -182,7 +183,7 @@ export class Copier {
     const { pace, signal } = this.#context;
     for (let at = 0; at < names.length;) {
       const isLimited = pace !== undefined && pace.limits.keysPerSecond !== null;
-      const some = names.slice(at, at + Math.min(keysAtOnce, pace?.portionKeys ?? keysAtOnce));
+      const some = names.slice(at, at + Math.min(keysAtOnce, pace?.keysPerRequest ?? keysAtOnce));
       at += some.length;
       await pace?.pass(some.length, signal);
       yield some;
@@ -223,8 +224,8 @@ export class Copier {
 
   async #copySmall(keys: readonly SizedKey[]): Promise<void> {
     const { source, large } = this.#parts;
-    for (const portion of portionsOf(keys)) {
-      const entries = await readKeys(source, portion);
+    for (const keyGroup of keyGroupsOf(keys)) {
+      const entries = await readKeys(source, keyGroup);
       for (const entry of entries) {
         // Where MEMORY USAGE is denied, this is the only way to learn that a key is large.
         if (bytesOf(entry) >= largeKeyBytes) large.begin(entry, 0);

@@ -1,6 +1,7 @@
 /** Compares the databases that syncs read and write with each other, and with those that have keys. Pure. */
 
 import { asAlternative, type Hint, remediesOf } from '../core/advice.ts';
+import type { Databases } from '../core/selection.ts';
 import { normalSelection, type Selection, sourceDbOf, targetDbOf } from '../core/selection.ts';
 import { nameDatabases, withOtherLine } from '../transfer/live/other-line.ts';
 

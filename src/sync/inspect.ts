@@ -15,9 +15,9 @@ import type { Checkpoint, EarlierRun } from './checkpoint.ts';
 import { sparingOthers } from './databases.ts';
 import type { Ends } from './ends.ts';
 import { type Compared, Comparison } from './proof/comparison.ts';
+import { EarlierCopies } from './proof/earlier-copies.ts';
 import { Losses, replaceAdvice } from './proof/losses.ts';
 import { findSourceLoss, movedMarks, type SourceLoss, sourceLossHint } from './proof/source-loss.ts';
-import { Witness } from './proof/witness.ts';
 
 export interface Inspection {
   readonly request: SyncKeys;
@@ -50,15 +50,15 @@ const nearlyEmpty = 0.1;
  */
 export async function inspect(inspection: Inspection, context: Context): Promise<boolean> {
   const { request, checkpoint, admission } = inspection;
-  const { losses, keys, witnesses } = await compare(inspection, context);
+  const { losses, keys, copiesOfRuns } = await compare(inspection, context);
   if (admission.start === 'continued') return true;
   const hasOnlyCopies = losses.isEmpty && keys.unknown === 0;
   const isContinued =
-    hasOnlyCopies && admission.saved !== undefined && witnesses.every(({ run }) => run.kind === 'own');
-  const hasLedger = keys.unknown === 0 && witnesses.some(({ ledger }) => !ledger.isEmpty);
+    hasOnlyCopies && admission.saved !== undefined && copiesOfRuns.every(({ run }) => run.kind === 'own');
+  const hasLedger = keys.unknown === 0 && copiesOfRuns.some(({ ledger }) => !ledger.isEmpty);
   const objection = context.options.allowDataLoss ? undefined : objectionTo(keys, isContinued, checkpoint);
   // The feeds of a sync that continues look for these themselves.
-  const ofSource = isContinued ? [] : await sourceLosses(witnesses, losses, inspection, context);
+  const ofSource = isContinued ? [] : await sourceLosses(copiesOfRuns, losses, inspection, context);
   const lost = ofSource.map(({ losses: its, cause }) => its.refusal(cause, '').text);
   if (!hasOnlyCopies && !request.replaceTarget) {
     const heading = hasLedger ? losses.cause : headingOf(losses, keys.unknown, inspection);
@@ -91,18 +91,18 @@ export async function inspect(inspection: Inspection, context: Context): Promise
 
 /** Finds copies whose originals the source has lost. The sync must not delete or overwrite them. */
 async function sourceLosses(
-  witnesses: readonly Witness[],
+  copiesOfRuns: readonly EarlierCopies[],
   foreign: Losses,
   { ends, checkpoint }: Inspection,
   context: Context,
 ): Promise<SourceLoss[]> {
   const found: (SourceLoss | undefined)[] = [];
-  for (const witness of witnesses) {
+  for (const earlierCopies of copiesOfRuns) {
     const isExplained = (key: KeyName) =>
-      foreign.isExample(key) || witnesses.find(({ run }) => run.scope.has(key)) !== witness;
+      foreign.isExample(key) || copiesOfRuns.find(({ run }) => run.scope.has(key)) !== earlierCopies;
     const search = { ends, checkpoint, signal: context.signal, isExplained };
-    const moved = await retryOn([ends.source], context, () => movedMarks(witness.sourceMarks, search));
-    for (const mark of [...witness.sourceMarks, ...moved])
+    const moved = await retryOn([ends.source], context, () => movedMarks(earlierCopies.sourceMarks, search));
+    for (const mark of [...earlierCopies.sourceMarks, ...moved])
       found.push(await retryOn([ends.source, ends.target], context, () => findSourceLoss(mark, search)));
   }
   return found.filter((loss) => loss !== undefined);
@@ -125,7 +125,10 @@ function objectionTo(keys: KeyCounts, isContinued: boolean, checkpoint: Checkpoi
   return `The source has only ${counted(onSource, 'key')}, and ${most}.`;
 }
 
-function whyKept({ run, hasSourceDropped }: Witness, { request, ends }: Inspection): string | undefined {
+function whyKept(
+  { run, hasSourceDropped }: EarlierCopies,
+  { request, ends }: Inspection,
+): string | undefined {
   if (hasSourceDropped) return 'The source has been flushed or has evicted keys';
   // After a cutover, operators delete the migrated keys on the source. Another sync must not repeat that on the target.
   const isAnother = run.kind === 'other' && (request.startOver || !ends.scope.isSameAs(run.scope.selection));
@@ -160,15 +163,17 @@ async function compare(inspection: Inspection, context: Context) {
   const { source, target } = ends;
   const { final } = admission;
   const losses = new Losses();
-  const witnesses = runsOf(inspection).map((run) => new Witness(run, checkpoint.dir, target, losses));
-  const used = new Set<Witness>();
+  const copiesOfRuns = runsOf(inspection).map(
+    (run) => new EarlierCopies(run, checkpoint.dir, target, losses),
+  );
+  const used = new Set<EarlierCopies>();
   const keys: KeyCounts = { onSource: 0, onTarget: 0, deleted: 0, neverCopied: 0, unknown: 0 };
-  const judge = async (witness: Witness, compared: readonly Compared[]): Promise<void> => {
-    const { run, ledger } = witness;
-    await witness.judge.add(compared);
+  const judge = async (earlierCopies: EarlierCopies, compared: readonly Compared[]): Promise<void> => {
+    const { run, ledger } = earlierCopies;
+    await earlierCopies.judge.add(compared);
     if (run.progress === undefined)
       keys.unknown += compared.filter(({ change }) => change !== 'return').length;
-    const why = !request.replaceTarget && whyKept(witness, inspection);
+    const why = !request.replaceTarget && whyKept(earlierCopies, inspection);
     for (const key of compared) {
       // Without a ledger, any key that the target lacks may be one that applications have deleted since the cutover.
       if (key.change === 'return' && ledger.isEmpty && checkpoint.cutovers.some((one) => one.covers(key)))
@@ -179,32 +184,33 @@ async function compare(inspection: Inspection, context: Context) {
   const use = async (compared: readonly Compared[]): Promise<void> => {
     const taken = !request.startOver && final.find((one) => compared.some((key) => one.covers(key)));
     if (taken) throw cutoverIsFinal(taken.scope);
-    const witnessOf = (key: KeyName) => witnesses.find(({ run }) => run.scope.has(key)) as Witness;
-    for (const [witness, its] of groupBy(compared, witnessOf)) {
-      used.add(witness);
-      await judge(witness, its);
+    const earlierCopiesOf = (key: KeyName) =>
+      copiesOfRuns.find(({ run }) => run.scope.has(key)) as EarlierCopies;
+    for (const [earlierCopies, its] of groupBy(compared, earlierCopiesOf)) {
+      used.add(earlierCopies);
+      await judge(earlierCopies, its);
     }
     keys.onSource += compared.filter(({ change }) => change !== 'delete').length;
     keys.onTarget += compared.filter(({ change }) => change !== 'return').length;
     const deleted = compared.filter(({ change }) => change === 'delete');
     keys.deleted += deleted.length;
     keys.neverCopied += deleted.filter(
-      (key) => witnessOf(key).run.kind !== 'opposite' && isNeverCopied(key, inspection),
+      (key) => earlierCopiesOf(key).run.kind !== 'opposite' && isNeverCopied(key, inspection),
     ).length;
     onKeys?.(compared);
   };
   const readStatistics = async (): Promise<void> => {
     await Promise.all([source.survey(), target.survey()]);
-    for (const witness of witnesses) await witness.readStatistics(source);
+    for (const earlierCopies of copiesOfRuns) await earlierCopies.readStatistics(source);
   };
   const comparison = new Comparison(ends);
   await retryOn([target], context, readStatistics);
   while (await retryOn([target, source], context, () => comparison.advance(use)));
   await retryOn([target], context, async () => {
     await readStatistics();
-    for (const witness of used) await witness.judge.finish();
+    for (const earlierCopies of used) await earlierCopies.judge.finish();
   });
-  return { losses, keys, witnesses: witnesses.filter((witness) => used.has(witness)) };
+  return { losses, keys, copiesOfRuns: copiesOfRuns.filter((earlierCopies) => used.has(earlierCopies)) };
 }
 
 function headingOf(losses: Losses, count: number, { checkpoint }: Inspection): string {

@@ -39,7 +39,7 @@ export class KeepingUp {
     this.#last = { ms: nowMs, added: this.#changes.added };
   }
 
-  /** Call this after each portion of them. */
+  /** Call this after each group of them. */
   advance(keys: number, nowMs: number): void {
     this.#period.ms += nowMs - this.#last.ms;
     this.#period.changed += this.#changes.added - this.#last.added;

@@ -22,8 +22,8 @@ import type { Effect, Write } from './effects.ts';
 import type { Ends } from './ends.ts';
 import type { Compared } from './proof/comparison.ts';
 import { Comparison } from './proof/comparison.ts';
+import { EarlierCopies } from './proof/earlier-copies.ts';
 import { Losses } from './proof/losses.ts';
-import { Witness } from './proof/witness.ts';
 import { isUnwrittenSince } from './proof/write-counts.ts';
 
 /** A lookup may read the whole ledger, so it is made for this many keys at once. */
@@ -116,25 +116,25 @@ async function withForeignKeys(
   if (await isUnwrittenSince(run.progress.writes ?? [], target)) return [];
 
   const [losses, foreign] = [new Losses(), new Set<number>()];
-  const witness = new Witness(run, checkpoint.dir, target, losses);
+  const earlierCopies = new EarlierCopies(run, checkpoint.dir, target, losses);
   const equal: KeyName[] = [];
   // A key that equals the source's is still looked up in the ledger, because another sync may have written
   // it.
   const lookUpEqual = (): void => {
-    const histories = witness.ledger.historyOf(equal, 'state');
+    const histories = earlierCopies.ledger.historyOf(equal, 'state');
     for (const [index, { db }] of equal.splice(0).entries()) if (!histories[index]?.length) foreign.add(db);
   };
   const use = async (keys: readonly Compared[]): Promise<void> => {
-    await witness.judge.add(keys);
+    await earlierCopies.judge.add(keys);
     for (const { db, key, change, copy } of keys)
       if (change === 'none' && copy?.object) equal.push({ db, key });
     if (equal.length > keysPerLookup) lookUpEqual();
   };
   const comparison = new Comparison({ ...ends, scope: new ScopeOfDatabases(scope, databases) });
-  await witness.readStatistics(source);
+  await earlierCopies.readStatistics(source);
   while (await comparison.advance(use)) if (signal.aborted) throw new Interrupted();
-  await witness.readStatistics(source);
-  await witness.judge.finish();
+  await earlierCopies.readStatistics(source);
+  await earlierCopies.judge.finish();
   lookUpEqual();
   return databases.filter((db) => foreign.has(db) || losses.databases.has(db));
 }

@@ -19,7 +19,7 @@ import {
 
 const questions = ['commandstats', 'errorstats'].map((section) => ['INFO', section]);
 const sampleEveryMs = 100;
-/** While trib gives way already, and its share is steady. */
+/** While trib throttles already, and its share is steady. */
 const sampleSteadyMs = 200;
 const steadyChange = 0.05;
 /** At the start and while the share is falling, since clients wait until it is right. */

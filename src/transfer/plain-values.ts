@@ -32,7 +32,7 @@ interface Dumped {
 type Ask<Key> = (requests: readonly { readonly of: Key; readonly command: Command }[]) => Promise<Reply[]>;
 
 /** Yields commands and gets their replies, so that the keys of a batch share their round trips. */
-type Reading = Generator<Command, Plain, Reply>;
+type ValueReader = Generator<Command, Plain, Reply>;
 
 /** By the reply to TYPE: a command, and its arguments after the key. */
 const readCommands = new Map<string, readonly [string, ...string[]]>([
@@ -54,7 +54,7 @@ export async function readPlain<Key extends Dumped>(
   ask: Ask<Key>,
 ): Promise<Map<Key, Plain | Unread>> {
   const results = new Map<Key, Plain | Unread>();
-  const advance = (of: Key, reading: Reading, reply: Reply) => {
+  const advance = (of: Key, reading: ValueReader, reply: Reply) => {
     const next = reading.next(reply);
     if (next.done) results.set(of, next.value);
     return next.done ? [] : [{ of, reading, command: next.value }];
@@ -93,7 +93,7 @@ export function hasExpiry(times: Reply | undefined): boolean {
   return Array.isArray(times) && times.some((time) => Number(time) >= 0);
 }
 
-function* readingOf({ key, object: dumped }: Dumped): Reading {
+function* readingOf({ key, object: dumped }: Dumped): ValueReader {
   const type = String(yield ['TYPE', key]);
   if (type === 'none') return { object: undefined };
   const [name, ...args] = readCommands.get(type) ?? [];

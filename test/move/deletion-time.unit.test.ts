@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { DeletionTime } from '../../src/move/atomic/deletion-time.ts';
 import { type AtomicDialect, dialects } from '../../src/move/atomic/dialects.ts';
-import { Portions } from '../../src/move/atomic/slot-groups.ts';
+import { SlotGroups } from '../../src/move/atomic/slot-groups.ts';
 import type { Ends } from '../../src/move/ends.ts';
 import { bulkArray } from '../../src/protocol/resp/encode.ts';
 import { parseInfo } from '../../src/protocol/text/info.ts';
@@ -50,12 +50,12 @@ it('Redis deletes in the background, so its portions have one gigabyte, however 
   );
   const keys = new Map([0, 1, 2, 3, 4, 5].map((slot) => [slot, slot * 1_000_000]));
   const redis = dialects.find(({ brand }) => brand === 'redis') as AtomicDialect;
-  const portions = await Portions.of(redis, { sourceInfo } as Ends, keys);
+  const portions = await SlotGroups.of(redis, { sourceInfo } as Ends, keys);
   expect(portions.next(keys.keys(), 1)).toEqual([0, 1, 2, 3, 4]);
 });
 
 /** Returns the portions of a Valkey source whose last fork took 300 ms. It has 1 GB in keys of 1 KB. */
-async function portionsOf(keysBySlot: readonly number[], version = '9.1.0'): Promise<Portions> {
+async function keyGroupsOf(keysBySlot: readonly number[], version = '9.1.0'): Promise<SlotGroups> {
   const data = `used_memory_dataset:${2 ** 30} db0:keys=${2 ** 20}`;
   const fields = `valkey_version:${version} latest_fork_usec:300000 ${data}`;
   const { client } = await serve('7.2.4', fields, {
@@ -63,19 +63,19 @@ async function portionsOf(keysBySlot: readonly number[], version = '9.1.0'): Pro
   });
   const valkey = dialects.find(({ brand }) => brand === 'valkey') as AtomicDialect;
   const ends = { source: client, sourceInfo: await client.info() } as Ends;
-  return Portions.of(valkey, ends, new Map(keysBySlot.entries()));
+  return SlotGroups.of(valkey, ends, new Map(keysBySlot.entries()));
 }
 
 it('A portion of Valkey grows until its deletion takes as long as the last fork', async () => {
   const keys = Array<number>(1000).fill(1000);
-  const portions = await portionsOf(keys);
+  const portions = await keyGroupsOf(keys);
   // The deletion of a slot takes 4 ms.
   await portions.learn([...keys.keys()].slice(0, 50), 200, true);
   expect(portions.next(keys.keys(), 1)).toHaveLength(75);
 });
 
 it('A slot that exceeds the limit is a portion of its own', async () => {
-  expect((await portionsOf([1_000_000, 1])).next([0, 1], 1)).toEqual([0]);
+  expect((await keyGroupsOf([1_000_000, 1])).next([0, 1], 1)).toEqual([0]);
 });
 
 it.each([
@@ -84,7 +84,7 @@ it.each([
   [0.5, 32],
 ])('With a share of %d of the time, a portion has %i MB', async (share, megabytes) => {
   const keys = Array<number>(50).fill(1024);
-  expect((await portionsOf(keys)).next(keys.keys(), share)).toHaveLength(megabytes);
+  expect((await keyGroupsOf(keys)).next(keys.keys(), share)).toHaveLength(megabytes);
 });
 
 it.each([
@@ -92,7 +92,7 @@ it.each([
   [21, 16],
 ])('Of %i MB, a portion of 16 MB takes %i, since only a small rest joins it', async (all, megabytes) => {
   const keys = Array<number>(all).fill(1024);
-  expect((await portionsOf(keys)).next(keys.keys(), 0)).toHaveLength(megabytes);
+  expect((await keyGroupsOf(keys)).next(keys.keys(), 0)).toHaveLength(megabytes);
 });
 
 it.each([
@@ -101,11 +101,11 @@ it.each([
 ])(
   'A portion has at most four ranges only where more overflow a buffer: Valkey %s',
   async (version, slots) => {
-    expect((await portionsOf([], version)).next([0, 1, 3, 5, 7, 8, 10], 1)).toEqual(slots);
+    expect((await keyGroupsOf([], version)).next([0, 1, 3, 5, 7, 8, 10], 1)).toEqual(slots);
   },
 );
 
 it('The weight of a portion grows with its data up to 16 MB', async () => {
-  const portions = await portionsOf([0, 4096, 100_000]);
+  const portions = await keyGroupsOf([0, 4096, 100_000]);
   expect([0, 1, 2].map((slot) => portions.weightOf([slot]))).toEqual([0, 0.25, 1]);
 });

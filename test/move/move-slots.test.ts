@@ -114,7 +114,7 @@ describe('moveSlots', () => {
     };
     const { context } = running();
     await moveSlots(stepOf(range(0, 5)), context);
-    expect(context.journal.damage).toMatchObject(
+    expect(context.journal.lossReports).toMatchObject(
       keys === 0 ? [] : [{ keys, slots: [{ first: 3, last: 3 }] }],
     );
     fake.gossip();
@@ -427,7 +427,7 @@ describe('moveSlots', () => {
     const pace = new Pace(200, systemClock);
     expect(await moveSlots(stepOf(range(0, 9)), { ...context, pace })).toBe('done');
     // The first portion is sent at once.
-    expect(performance.now() - startMs).toBeGreaterThan(((100 - pace.portionKeys) * 1000) / 200);
+    expect(performance.now() - startMs).toBeGreaterThan(((100 - pace.keysPerRequest) * 1000) / 200);
     expectAllMoved(range(0, 9));
   });
 

@@ -29,13 +29,13 @@ import { idsOf, isBlank } from '../../plan/steps/step-kind.ts';
 import { NotTheMaster } from '../../survey/standalone.ts';
 import { KeysDiffer, keysOfSlots } from '../../transfer/keys-differ.ts';
 import { commandToContinue, howLines } from './continuation.ts';
-import { howToContinue, howToResume, type Run, whatIsLeft } from './rest.ts';
+import { type EndedRun, howToContinue, howToResume, whatIsLeft } from './rest.ts';
 import type { RunRecord } from './run-record.ts';
 
 /** A move that could still ask both masters has said which slots are open. */
 const namingOpenSlots = [MoveStopped, KeysDiffer, KeysStay, AtomicMigrationFailed];
 
-export function explain(error: TribError, run: Run): TribError {
+export function explain(error: TribError, run: EndedRun): TribError {
   const { record } = run;
   const { hasBegun, plan } = record;
   if (error instanceof KeysDiffer)
@@ -53,7 +53,7 @@ export function explain(error: TribError, run: Run): TribError {
   return hint.length === 0 ? error : new TribError(error.code, error.text, { ...error.asCause, hint });
 }
 
-function howToConfirm(seeds: string, { session, texts }: Run): Text[] {
+function howToConfirm(seeds: string, { session, texts }: EndedRun): Text[] {
   const resume = commandToContinue(seeds, undefined, texts?.resumeWords ?? []);
   return howLines(
     'The same command is refused until you confirm that you have seen this. To do so',
@@ -66,7 +66,7 @@ function howToConfirm(seeds: string, { session, texts }: Run): Text[] {
  * Returns advice for a refusal that has none: the remedies of the findings, or `trib resume` if an earlier
  * run has caused the refusal.
  */
-function afterRefusal({ code, reason, text, node, hint, remedies: own }: TribError, run: Run): Hint {
+function afterRefusal({ code, reason, text, node, hint, remedies: own }: TribError, run: EndedRun): Hint {
   const { record } = run;
   const advised = [...commandsIn(text), ...own.flatMap(commandsOf)];
   const isMasterDown = record.problems.some(({ kind }) => kind === 'master-unavailable');
@@ -90,7 +90,7 @@ function afterRefusal({ code, reason, text, node, hint, remedies: own }: TribErr
   return advised.some((command) => hasFlag(command, '--roll-back')) ? howToContinue(run, record.left) : [];
 }
 
-function afterStop(error: TribError, run: Run): Remedy[] {
+function afterStop(error: TribError, run: EndedRun): Remedy[] {
   const { record, texts } = run;
   const { left, topology, plan } = record;
   // A plan for servers outside a cluster is not kept.
@@ -120,7 +120,7 @@ function cautionAfter(error: TribError, { cluster, hasMoved }: RunRecord): strin
 }
 
 /** "trib resume" alone would find the same conflict again. */
-function howToReplace(error: TribError, { record, session }: Run): Remedy[] {
+function howToReplace(error: TribError, { record, session }: EndedRun): Remedy[] {
   const isMove = record.left.some(({ kind }) => kind === 'move-slots');
   if (!isMove || !(error instanceof KeysDiffer) || !error.mayReplace) return [];
   const fix = advice`trib fix ${record.seeds()} --replace`;

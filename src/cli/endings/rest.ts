@@ -23,25 +23,29 @@ import { commandToContinue, howLines } from './continuation.ts';
 import { otherWays } from './other-ways.ts';
 import type { RunRecord } from './run-record.ts';
 
-export interface Run {
+export interface EndedRun {
   readonly record: RunRecord;
   readonly session: Session;
   readonly texts?: StopTexts | undefined;
 }
 
 /** The ending after a signal. `message`: what an exit at once leaves behind. */
-export function wordsOfStop(run: Run, left: readonly Step[], message: Text = whatIsLeft(run, left)): Words {
+export function wordsOfStop(
+  run: EndedRun,
+  left: readonly Step[],
+  message: Text = whatIsLeft(run, left),
+): Words {
   return { message, hint: [howToContinue(run, left, 'To continue')[0] ?? seeCluster(run.record.seeds())] };
 }
 
 /** The ending after a signal for which the run has finished its work in progress. */
-export function wordsOfPause(run: Run, left: readonly Step[]): Words {
+export function wordsOfPause(run: EndedRun, left: readonly Step[]): Words {
   const { message, hint } = wordsOfStop(run, left);
   return { message, hint: [...remediesOf(hint), ...otherWays(run.record)] };
 }
 
 /** The ending of a run without an error; undefined for a plain success. */
-export function wordsOfEnd({ record }: Run): Words | undefined {
+export function wordsOfEnd({ record }: EndedRun): Words | undefined {
   const { observed, finished, cluster, keptFile } = record;
   if (finished?.outcome !== 'done') return undefined;
   if (!finished.ok) return wordsOfShortfall(observed, record.seeds());
@@ -60,7 +64,7 @@ export function wordsOfEnd({ record }: Run): Words | undefined {
 }
 
 /** For the last event of a run that has not succeeded, although it has no error. */
-export function reasonAndNext(run: Run, { outcome, ok }: Finished): Pick<Finished, 'reason' | 'next'> {
+export function reasonAndNext(run: EndedRun, { outcome, ok }: Finished): Pick<Finished, 'reason' | 'next'> {
   const { record, session } = run;
   const isStopped = outcome === 'interrupted';
   const words = isStopped ? wordsOfPause(run, record.left) : ok ? undefined : wordsOfEnd(run);
@@ -73,7 +77,7 @@ export function howToResume(record: RunRecord): Text {
   return say`To finish the move that was interrupted: ${advice`trib resume ${record.seeds()}`}`;
 }
 
-export function whatIsLeft({ record, texts }: Run, left: readonly Step[]): string {
+export function whatIsLeft({ record, texts }: EndedRun, left: readonly Step[]): string {
   if (texts?.repeat !== undefined) return texts.repeat.whatIsLeft;
   const slots = record.slotsIn(left);
   if (slots > 0) return `Stopped: ${counted(record.movedSlots, 'slot')} moved, ${slots} left.`;
@@ -82,7 +86,7 @@ export function whatIsLeft({ record, texts }: Run, left: readonly Step[]): strin
 }
 
 /** Empty if nothing is left. `aim`: the words before the command, if they are not the usual ones after an error. */
-export function howToContinue(run: Run, left: readonly Step[], aim?: string): Remedy[] {
+export function howToContinue(run: EndedRun, left: readonly Step[], aim?: string): Remedy[] {
   const { record, session, texts } = run;
   if (texts?.repeat !== undefined && record.plan !== undefined)
     return [{ text: texts.repeat.how(record.plan) }];
@@ -94,12 +98,12 @@ export function howToContinue(run: Run, left: readonly Step[], aim?: string): Re
   return lines.map((text) => ({ text, isPlain: aim === undefined }));
 }
 
-export function commandsToContinue(run: Run, left: readonly Step[]): string[] {
+export function commandsToContinue(run: EndedRun, left: readonly Step[]): string[] {
   const line = commandFor(run, left);
   return line === undefined ? [] : [lineWithAccess(line, run.session.sides)];
 }
 
-function commandFor({ record, texts }: Run, left: readonly Step[]): AdvisedCommand | undefined {
+function commandFor({ record, texts }: EndedRun, left: readonly Step[]): AdvisedCommand | undefined {
   const { plan, planFile: file, savedPlans } = record;
   if (plan === undefined || !canResume(record, left)) return undefined;
   const flags = texts?.resumeWords ?? [];

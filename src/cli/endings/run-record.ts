@@ -123,7 +123,7 @@ export class RunRecord implements Circumstances {
 
   /** The same command is refused until `trib resume` has shown the loss of this run. */
   get barsRepetition(): boolean {
-    return this.hasSavedLoss && this.#traits?.takesUpEarlierPlan === true;
+    return this.hasSavedLoss && this.#traits?.resumesEarlierPlan === true;
   }
 
   get isContinuable(): boolean {

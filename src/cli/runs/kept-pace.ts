@@ -37,7 +37,7 @@ export class KeptPace {
    * Keeps each limit of the earlier runs, unless this command line gives it a new value. A value that the
    * earlier command line also had is not new.
    */
-  takeUp(earlier: PacedLimits, line: Partial<MoveOptions>): void {
+  resumeFrom(earlier: PacedLimits, line: Partial<MoveOptions>): void {
     const given = givenIn(line);
     const isKept = (name: Limit): boolean =>
       earlier[name] !== undefined &&

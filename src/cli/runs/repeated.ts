@@ -45,7 +45,7 @@ export async function operateOrContinue<Options extends OperationOptions>(
       return undefined;
     }
     const { plan } = answer.run;
-    await runner.takeUp(answer.run, outputOfRest(setup.output, isContinued(plan) ? plan : undefined));
+    await runner.resumeFrom(answer.run, outputOfRest(setup.output, isContinued(plan) ? plan : undefined));
     tell('note', answer.note, session);
     return plan;
   };

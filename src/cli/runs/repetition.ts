@@ -1,4 +1,4 @@
-/** Says whether a command that is run again takes up its earlier plan, leaves that alone, or is refused. */
+/** Says whether a command that is run again resumes its earlier plan, leaves that alone, or is refused. */
 
 import type { ClientPool } from '../../client/pool.ts';
 import type { Topology } from '../../cluster/model/topology.ts';
@@ -7,7 +7,7 @@ import { seedsOf } from '../../cluster/remedies/remedy.ts';
 import { advice, say, type Text } from '../../core/advice.ts';
 import { filterAsync } from '../../core/collections.ts';
 import type { TribError } from '../../core/errors.ts';
-import { withNewcomers } from '../../engine/joining-nodes.ts';
+import { withJoiningNodes } from '../../engine/joining-nodes.ts';
 import { withNewIds } from '../../plan/after-wipe.ts';
 import { whyStale } from '../../plan/assess.ts';
 import { stillDurable } from '../../plan/earlier/carry-over.ts';
@@ -25,7 +25,7 @@ export interface RepeatableLine {
   /** What must hold too for an earlier plan to be one of this request. */
   readonly isSame?: (plan: Plan, pool: ClientPool) => boolean | Promise<boolean>;
   /** If this returns false, the command ignores its earlier plan, and deletes it after it has succeeded. */
-  readonly takesUp?: (plan: Plan, topology: Topology) => boolean;
+  readonly resumes?: (plan: Plan, topology: Topology) => boolean;
   /**
    * They replace those of the earlier plan: the operator may have changed a flag that has stopped its run.
    */
@@ -55,7 +55,7 @@ export async function answerTo(
   const [run] = await filterAsync(runsIn(topology, alike), async ({ plan }) => isSame(plan, pool));
   if (run === undefined) return { is: 'first-run' };
 
-  if (request.takesUp?.(run.plan, topology) === false) return { is: 'first-run', replaces: run.file };
+  if (request.resumes?.(run.plan, topology) === false) return { is: 'first-run', replaces: run.file };
   const seeds = seedsOf(topology);
   const meaning = meaningOf(run, savedPlans, { keepsFailed: isCumulative });
   const hasRest = meaning.is !== 'finished';
@@ -104,6 +104,6 @@ export function refuseFileAfterLoss(file: string, plan: Plan, savedPlans = new S
 /** Members that are half added are part of the plan. */
 async function whyUnfit(given: Plan, found: Topology, pool: ClientPool): Promise<Text[]> {
   const saved = withNewIds(given, viewsOf(found));
-  const topology = withSuccessions(await withNewcomers(saved, found, pool), saved);
+  const topology = withSuccessions(await withJoiningNodes(saved, found, pool), saved);
   return whyStale(followFailovers(saved, topology), topology);
 }

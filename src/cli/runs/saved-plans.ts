@@ -26,10 +26,10 @@ import { reasonOf } from '../../core/file-errors.ts';
 import { folderOfTrib } from '../../core/home-folders.ts';
 import { startIdOf, stillRuns } from '../../core/platform/processes.ts';
 import { tryParseJson } from '../../core/schema.ts';
-import { attemptsIn, damageIn, membersOf } from '../../losses/evidence/records.ts';
+import { attemptsIn, lossReportsIn, membersOf } from '../../losses/evidence/records.ts';
 import { isSetAside, JournalFolder, type LeftJournal } from '../../move/journal/folder.ts';
 import { isFinishedElsewhere, isOfPlan } from '../../move/journal/left.ts';
-import { lossOfDamage, lossSchema, type ReportedLoss } from '../../move/journal/losses.ts';
+import { lossOfReport, lossSchema, type ReportedLoss } from '../../move/journal/losses.ts';
 import { leavesJournal } from '../../move/journal/open.ts';
 import { UnsavedFolder } from '../../move/journal/unsaved.ts';
 import { withNewIds } from '../../plan/after-wipe.ts';
@@ -115,7 +115,7 @@ export class SavedPlans {
    */
   noteFailure(file: string, losses: readonly ReportedLoss[], isComplete: boolean): void {
     const entry = readable(file);
-    if (entry === undefined || !operationTraits[entry.plan.operation].takesUpEarlierPlan) return;
+    if (entry === undefined || !operationTraits[entry.plan.operation].resumesEarlierPlan) return;
     const isOver = losses.length > 0 && isComplete && !this.hasJournalOf(nodesInPlan(entry.plan));
     unlessSystemError(() => write({ ...entry, failed: { atMs: systemClock.nowMs(), losses, isOver } }));
   }
@@ -147,9 +147,9 @@ export class SavedPlans {
     return this.#journalsOf(nodesInPlan(plan))
       .filter((left) => isOfPlan(left, plan))
       .flatMap(({ records }) =>
-        damageIn(records.slice(0, records.findLastIndex(({ type }) => type === 'reported') + 1)),
+        lossReportsIn(records.slice(0, records.findLastIndex(({ type }) => type === 'reported') + 1)),
       )
-      .map(lossOfDamage);
+      .map(lossOfReport);
   }
 
   #journalsOf(nodes: readonly { readonly id: string }[]): LeftJournal[] {

@@ -19,7 +19,7 @@ export class HumanNotes {
   readonly #session: Session;
   readonly #pace: Pace;
   readonly #progress: JobProgress;
-  #hasGivenWay = false;
+  #hasThrottled = false;
   #progressDueMs: number | undefined;
 
   constructor(session: Session, pace: Pace, progress: JobProgress) {
@@ -44,14 +44,14 @@ export class HumanNotes {
   }
 
   #withThrottle(event: TribEvent): TribEvent[] {
-    if (this.#hasGivenWay) return [event];
+    if (this.#hasThrottled) return [event];
     const { throttle, limits } = this.#pace;
     // A light load costs little time, so the progress line must not blame it for a slow run.
     if (throttle.slowedOn.length === 0) return event.type === 'giving-way' ? [] : [event];
-    this.#hasGivenWay = true;
+    this.#hasThrottled = true;
     const { maxLoadPercent } = limits;
-    const throttled = { type: 'giving-way', nodes: throttle.givesWayOn, maxLoadPercent } as const;
-    return [note(givingWay(this.#pace, this.#progress)), throttled, event];
+    const throttled = { type: 'giving-way', nodes: throttle.throttledOn, maxLoadPercent } as const;
+    return [note(throttlingNote(this.#pace, this.#progress)), throttled, event];
   }
 
   /** Tells a log how far a move is, because its other lines name single slots. */
@@ -70,7 +70,7 @@ export class HumanNotes {
   }
 }
 
-function givingWay({ throttle, limits }: Pace, { leftMs }: JobProgress): string {
+function throttlingNote({ throttle, limits }: Pace, { leftMs }: JobProgress): string {
   const left = leftMs === undefined ? '' : ` About ${roughly(leftMs)} left.`;
   return `Throttling to leave time for the clients of ${throttle.slowedOn.map(formatAddress).join(', ')}: trib takes at most ${limits.maxLoadPercent}% of a busy master's time (--max-load).${left}`;
 }

@@ -20,7 +20,7 @@ import { isOpen } from '../settings/setup.ts';
 const blockingKinds: readonly FindingKind[] = ['migrating-slots', 'broken-link', 'not-serving'];
 
 export function blockingFindings(topology: Topology): Finding[] {
-  // A new configuration may be the cure for a master that refuses writes.
+  // A new configuration may be the remedy for a master that refuses writes.
   return findProblems(topology).filter(({ kind, severity }) =>
     severity === 'error' ? kind !== 'refuses-writes' : blockingKinds.includes(kind),
   );

@@ -57,7 +57,7 @@ export function syncRemedies(topology: Topology, replica: ClusterNode): Remedy[]
   ];
 }
 
-/** The address that a replica tries in vain, although its master serves. */
+/** The address that a replica tries without success, although its master serves. */
 function unreachedAt({ view }: ClusterNode, master: ClusterNode): Address | undefined {
   if (view === undefined || !isUp(master) || master.view?.replication.isCopying) return undefined;
   const { syncing, source, downSeconds = 0 } = view.replication;

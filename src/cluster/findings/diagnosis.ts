@@ -141,7 +141,7 @@ export function withMergedCauses(parts: Remedy[], topology: Topology, causes: re
 }
 
 /** The remedies of some findings, each once. A symptom has those of its cause. */
-export function curesOf(findings: readonly Finding[]): Remedy[] {
+export function directRemediesOf(findings: readonly Finding[]): Remedy[] {
   return distinctAdvice(findings.map(({ cure = [] }) => cure)).flat();
 }
 
@@ -149,7 +149,7 @@ export function curesOf(findings: readonly Finding[]): Remedy[] {
  * The findings about these nodes with their remedies, for the hint of a refusal. Empty if there is no remedy.
  */
 export function explainAbout(topology: Topology, all: readonly Finding[], ids: readonly string[]): Remedy[] {
-  const cures = new Set(
+  const directRemedies = new Set(
     all
       .filter(({ nodes: [id = ''] }) => ids.includes(id))
       .filter(isTrouble)
@@ -157,7 +157,7 @@ export function explainAbout(topology: Topology, all: readonly Finding[], ids: r
   );
   return explainCauses(
     topology,
-    all.filter(({ cure }) => cure !== undefined && cures.has(adviceKey(cure))),
+    all.filter(({ cure }) => cure !== undefined && directRemedies.has(adviceKey(cure))),
   );
 }
 

@@ -63,7 +63,7 @@ export function isPromotedOver(node: ClusterNode, former: ClusterNode): boolean 
 }
 
 /** True if `elected` has replaced a master that still answers trib, but is cut off from the cluster and does not know. */
-export function hasDeposed(elected: ClusterNode, former: ClusterNode): boolean {
+export function hasDemoted(elected: ClusterNode, former: ClusterNode): boolean {
   if (elected.role !== 'master' || elected.view === undefined || former.view === undefined) return false;
   const seen = lineIn(elected.view, former.id);
   return (
@@ -73,9 +73,9 @@ export function hasDeposed(elected: ClusterNode, former: ClusterNode): boolean {
   );
 }
 
-export function isDeposed(topology: Topology, id: string): boolean {
+export function isDemoted(topology: Topology, id: string): boolean {
   const former = nodeById(topology, id);
-  return former !== undefined && topology.nodes.some((node) => hasDeposed(node, former));
+  return former !== undefined && topology.nodes.some((node) => hasDemoted(node, former));
 }
 
 /** What shows, beside the topology, that two masters were one shard. */
@@ -96,7 +96,7 @@ export function splitShards(topology: Topology, facts: ShardFacts = {}): Replace
   const isSplit = facts.wereOneShard ?? ((pair: Replacement) => looksSplit(topology, pair, facts));
   // A former master that does not know of its successor is still cut off, or about to follow it.
   const isUnaware = (former: ClusterNode, node: ClusterNode): boolean =>
-    hasDeposed(node, former) || SlotSet.fromRanges(former.slots).within(node.slots).size > 0;
+    hasDemoted(node, former) || SlotSet.fromRanges(former.slots).within(node.slots).size > 0;
   return masters.flatMap((former) => {
     const successor = promoted.find(
       (node) =>

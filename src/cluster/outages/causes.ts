@@ -99,8 +99,8 @@ function outageFinding(topology: Topology, recovery: Recovery, outage: Outage): 
   );
   if (copies.length + doubts.length === 0 && decision.action === 'give-up')
     sentences.push('No node that answers has a copy.');
-  if ('heir' in decision && writesAtRisk(topology, outage) !== undefined)
-    doubts.push(`${nameOfNode(decision.heir)} ${describeAge(decision.heir)}.`);
+  if ('promotedReplica' in decision && writesAtRisk(topology, outage) !== undefined)
+    doubts.push(`${nameOfNode(decision.promotedReplica)} ${describeAge(decision.promotedReplica)}.`);
   if (decision.action === 'wait' && decision.node !== master)
     doubts.push(
       `${nameOfNode(decision.node)} may have the best copy, and ${describeState(topology, decision.node)}.`,
@@ -140,9 +140,9 @@ function outageRemedies(topology: Topology, recovery: Recovery, outage: Outage):
       ...copies.filter((copy) => keysOf(copy) > 0).map(saveRemedy),
       ...lastRemedies(topology, recovery, master),
     ];
-  if ('heir' in decision && discarded > 0) {
-    const fuller = copies.filter((copy) => keysLost(decision.heir, copy) > 0);
-    const text = `Then let ${nameOfNode(decision.heir)}, which is the most recent, serve the slots`;
+  if ('promotedReplica' in decision && discarded > 0) {
+    const fuller = copies.filter((copy) => keysLost(decision.promotedReplica, copy) > 0);
+    const text = `Then let ${nameOfNode(decision.promotedReplica)}, which is the most recent, serve the slots`;
     return [
       ...fuller.map(saveRemedy),
       lossyFix(topology, recovery, text, `at least ${counted(discarded, 'key')}`),
@@ -150,14 +150,14 @@ function outageRemedies(topology: Topology, recovery: Recovery, outage: Outage):
   }
   switch (decision.action) {
     case 'promote':
-      return promotionRemedies(topology, recovery, decision.master, decision.heir);
+      return promotionRemedies(topology, recovery, decision.master, decision.promotedReplica);
     case 'adopt':
       return [
-        ...busRemedies(topology, master, decision.heir),
+        ...busRemedies(topology, master, decision.promotedReplica),
         fixRemedy(
           topology,
           recovery,
-          `${isAlone(decision.heir) ? 'Do not send CLUSTER MEET, which can delete keys. ' : ''}Make ${nameOfNode(decision.heir)} the master of these slots, with its keys`,
+          `${isAlone(decision.promotedReplica) ? 'Do not send CLUSTER MEET, which can delete keys. ' : ''}Make ${nameOfNode(decision.promotedReplica)} the master of these slots, with its keys`,
         ),
       ];
     case 'wait':
@@ -195,13 +195,17 @@ function outageRemedies(topology: Topology, recovery: Recovery, outage: Outage):
  * Peers that reach the bus port of the new node drop the address of the old ID. A node that is alone with keys and without
  * slots has dropped them for an adoption, and then failed to join.
  */
-function busRemedies(topology: Topology, master: ClusterNode | undefined, heir: ClusterNode): Remedy[] {
+function busRemedies(
+  topology: Topology,
+  master: ClusterNode | undefined,
+  promotedReplica: ClusterNode,
+): Remedy[] {
   const isUnreached = master !== undefined && stateOf(topology, master) === 'replaced' && hasAddress(master);
-  if (!isUnreached && !(isAlone(heir) && heir.slotCount === 0)) return [];
+  if (!isUnreached && !(isAlone(promotedReplica) && promotedReplica.slotCount === 0)) return [];
   return [
     {
       action: 'connect',
-      text: `Make sure that the other nodes reach the bus port ${heir.busPort} of ${nameOfNode(heir)}`,
+      text: `Make sure that the other nodes reach the bus port ${promotedReplica.busPort} of ${nameOfNode(promotedReplica)}`,
     },
   ];
 }
@@ -222,17 +226,17 @@ function promotionRemedies(
   topology: Topology,
   recovery: Recovery,
   master: ClusterNode,
-  heir: ClusterNode,
+  promotedReplica: ClusterNode,
 ): Remedy[] {
-  const text = `Promote ${nameOfNode(heir)}${isUp(master) ? ' now' : ''}`;
+  const text = `Promote ${nameOfNode(promotedReplica)}${isUp(master) ? ' now' : ''}`;
   // The other side of a partition may be electing another replica.
   const isBeyondPartition =
-    recovery.isPartitioned && !isUp(master) && !recovery.partitions[0]?.includes(heir);
+    recovery.isPartitioned && !isUp(master) && !recovery.partitions[0]?.includes(promotedReplica);
   if (isBeyondPartition) return [fixRemedy(topology, recovery, text)];
   const plural = 'Promote the best replica of each';
   const promotion = withPlural(
     fixCommand(topology, recovery) === undefined
-      ? takeover(topology, heir, text)
+      ? takeover(topology, promotedReplica, text)
       : fixRemedy(topology, recovery, text),
     plural,
   );
@@ -253,7 +257,7 @@ function promotionRemedies(
         asAlternative(withPlural({ ...promotion, text: otherwise(text) }, otherwise(plural))),
       ]
     : [promotion];
-  return [...movedRemedies(topology), ...promotions, ...returnRemedies(topology, master, heir)];
+  return [...movedRemedies(topology), ...promotions, ...returnRemedies(topology, master, promotedReplica)];
 }
 
 function electionRemedy(topology: Topology, recovery: Recovery): Remedy {
@@ -275,18 +279,18 @@ function electionRemedy(topology: Topology, recovery: Recovery): Remedy {
 }
 
 /** For a master that a replica replaces. A replica that hung does not know for how long, so any may have missed writes. */
-function returnRemedies(topology: Topology, master: ClusterNode, heir: ClusterNode): Remedy[] {
+function returnRemedies(topology: Topology, master: ClusterNode, promotedReplica: ClusterNode): Remedy[] {
   if (stateOf(topology, master) !== 'down') return [];
   const wasImporting = topology.nodes.some(({ migrating }) =>
     migrating.some(({ nodeId }) => nodeId === master.id),
   );
   const ofImports =
-    wasImporting && heir.view?.brand === 'valkey'
+    wasImporting && promotedReplica.view?.brand === 'valkey'
       ? '. If another tool was moving slots to it, delete entries like [6001-<-ID] from its nodes.conf, or it can take its slots back with old data'
       : '';
   const textFor = (name: string, successor: string): string =>
     `Start ${name} only after that: if it returns without its data, its replicas delete theirs. Copy its files first: it overwrites any writes that ${successor} has missed${ofImports}`;
-  const text = textFor(nameOfNode(master), nameOfNode(heir));
+  const text = textFor(nameOfNode(master), nameOfNode(promotedReplica));
   return [withPlural({ action: 'start', text, nodes: [master.id] }, textFor('each master', 'its successor'))];
 }
 

@@ -55,10 +55,10 @@ export function totalKeys(topology: Topology): number {
   const promoted = mastersOf(topology).filter(({ view }) => view?.replication.former !== undefined);
   const isReplaced = (node: ClusterNode): boolean =>
     promoted.some(
-      (heir) =>
-        heir.configEpoch > node.configEpoch &&
-        heir.view?.replication.former?.id === node.view?.replication.id &&
-        (node.slotCount === 0 || heir.slots[0]?.first === node.slots[0]?.first),
+      (promotedReplica) =>
+        promotedReplica.configEpoch > node.configEpoch &&
+        promotedReplica.view?.replication.former?.id === node.view?.replication.id &&
+        (node.slotCount === 0 || promotedReplica.slots[0]?.first === node.slots[0]?.first),
     );
   return sumOf(mastersOf(topology), (node) => (isReplaced(node) ? 0 : keysOf(node)));
 }

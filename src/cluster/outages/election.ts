@@ -46,7 +46,7 @@ export function awaitsElection(topology: Topology, { outages }: Recovery): boole
   return outages.some((outage) => comingElection(topology, outage) !== undefined);
 }
 
-/** True if the survey has asked for them, even in vain. */
+/** True if the survey has asked for them, even without success. */
 export function hasSettings({ nodes }: Topology): boolean {
   return nodes.some(({ view }) => view?.info !== undefined);
 }

@@ -131,8 +131,8 @@ function ofElection(topology: Topology, outage: Outage, master: ClusterNode): Pr
   const assumed = best.view?.settings === undefined ? ', later if the node timeout is above its default' : '';
   const missed = writesMissed(topology, best, master);
   const loss = missed === undefined ? '' : `. That discards ${missed}`;
-  const heir = rival === undefined ? nameOfNode(best) : 'a replica';
-  return { heals: 'yes', inSeconds, reason: `${heir} will be elected${assumed}${loss}` };
+  const promotedReplica = rival === undefined ? nameOfNode(best) : 'a replica';
+  return { heals: 'yes', inSeconds, reason: `${promotedReplica} will be elected${assumed}${loss}` };
 }
 
 function ofNode(topology: Topology, node: ClusterNode): Prospect {

@@ -37,9 +37,9 @@ import { findSides, type Sides } from './sides.ts';
 
 type Decision =
   /** A replica replaces its master. */
-  | { readonly action: 'promote'; readonly heir: ClusterNode; readonly master: ClusterNode }
+  | { readonly action: 'promote'; readonly promotedReplica: ClusterNode; readonly master: ClusterNode }
   /** A node that has the keys, but is no replica of their master, becomes the master. */
-  | { readonly action: 'adopt'; readonly heir: ClusterNode }
+  | { readonly action: 'adopt'; readonly promotedReplica: ClusterNode }
   /** A node that runs may have the best copy, and cannot be asked. */
   | { readonly action: 'wait'; readonly node: ClusterNode }
   /** The best copy cannot serve the slots without a loss: the operator has to save it or give it up. */
@@ -111,15 +111,18 @@ export function replacesUnreachable(topology: Topology, { master, decision }: Ou
 
 /** The keys of other copies that the decision overwrites. */
 export function keysDiscarded({ copies, decision }: Outage): number {
-  return 'heir' in decision ? Math.max(0, ...copies.map((copy) => keysLost(decision.heir, copy))) : 0;
+  return 'promotedReplica' in decision
+    ? Math.max(0, ...copies.map((copy) => keysLost(decision.promotedReplica, copy)))
+    : 0;
 }
 
-/** The writes that the heir may lack, and that only the files of the absent master would have: a noun phrase. */
+/** The writes that the promoted replica may lack, and that only the files of the absent master would have: a noun phrase. */
 export function writesAtRisk(topology: Topology, { master, decision }: Outage): string | undefined {
-  if (master === undefined || isUp(master) || !('heir' in decision)) return undefined;
+  if (master === undefined || isUp(master) || !('promotedReplica' in decision)) return undefined;
   // The master itself has returned with a new ID.
-  if (decision.heir.role === 'master' && hasReplaced(topology, decision.heir, master)) return undefined;
-  return writesMissed(topology, decision.heir, master);
+  if (decision.promotedReplica.role === 'master' && hasReplaced(topology, decision.promotedReplica, master))
+    return undefined;
+  return writesMissed(topology, decision.promotedReplica, master);
 }
 
 /** Peers drop the address of an old ID, and only its replicas keep it. */
@@ -206,7 +209,9 @@ function decide(
   // A replica copies whichever server has the address of its master.
   if (best === undefined || (keysOf(best) === 0 && (hasLostItsAddress(topology, master) || !hasSynced(best))))
     return { action: 'give-up', master };
-  return best.masterId === master.id ? { action: 'promote', heir: best, master } : adoption(topology, best);
+  return best.masterId === master.id
+    ? { action: 'promote', promotedReplica: best, master }
+    : adoption(topology, best);
 }
 
 /** Servers refuse to promote a replica whose master they do not know, and a MEET with another cluster merges both. */
@@ -216,7 +221,7 @@ function adoption(topology: Topology, node: ClusterNode): Decision {
     nodeById(topology, node.id) === undefined
       ? isAlone(node)
       : node.role === 'master' || nodeById(topology, node.masterId ?? '') !== undefined;
-  return isPossible ? { action: 'adopt', heir: node } : { action: 'save', node };
+  return isPossible ? { action: 'adopt', promotedReplica: node } : { action: 'save', node };
 }
 
 /** Nodes with keys of the same slots form a shard. Slots without keys go to the shard of their neighbours. */
@@ -280,7 +285,7 @@ function emptiedShards(topology: Topology): Outage[] {
       if (best === undefined) return [];
       const isLossless = keysOf(master) === 0 && best.masterId === master.id;
       const decision: Decision = isLossless
-        ? { action: 'promote', heir: best, master }
+        ? { action: 'promote', promotedReplica: best, master }
         : { action: 'save', node: best };
       return [{ slots, master, copies, decision }];
     });
@@ -307,8 +312,10 @@ function rehomingsIn(topology: Topology, outages: readonly Outage[]): Rehoming[]
     if (followed?.role === 'master') return [];
     const decision = outages.find(({ copies }) => copies.includes(replica))?.decision;
     if (decision !== undefined) {
-      const follows = 'heir' in decision && ![replica.id, replica.masterId].includes(decision.heir.id);
-      return follows ? [{ replica, master: decision.heir }] : [];
+      const follows =
+        'promotedReplica' in decision &&
+        ![replica.id, replica.masterId].includes(decision.promotedReplica.id);
+      return follows ? [{ replica, master: decision.promotedReplica }] : [];
     }
     if (outages.some(({ copies }) => followed !== undefined && copies.includes(followed))) return [];
     const master =

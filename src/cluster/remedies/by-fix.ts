@@ -38,7 +38,7 @@ export function needsOperator(topology: Topology, recovery: Recovery): boolean {
     ahead.length > 0 ||
     topology.nodes.some((node) => mayBeCutOff(node, recovery)) ||
     rivals.some(({ losesData }) => losesData) ||
-    outages.some((outage) => !('heir' in outage.decision) || keysDiscarded(outage) > 0) ||
+    outages.some((outage) => !('promotedReplica' in outage.decision) || keysDiscarded(outage) > 0) ||
     outages.some((outage) => writesAtRisk(topology, outage) !== undefined) ||
     rehomings.some(({ replica }) => keysLostByRehoming(topology, recovery, replica) > 0)
   );

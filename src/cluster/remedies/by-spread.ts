@@ -1,4 +1,4 @@
-/** Advises `trib replicate --spread` for the findings that it would mend. Pure. */
+/** Advises `trib replicate --spread` for the findings that it would repair. Pure. */
 
 import { advice, type Remedy } from '../../core/advice.ts';
 import { sumOf } from '../../core/collections.ts';

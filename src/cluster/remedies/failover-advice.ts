@@ -9,7 +9,7 @@ import { argumentFor, seedsOf } from './remedy.ts';
  * master has no slots, or no replica in sync.
  */
 export function failoverAdvice(topology: Topology, master: ClusterNode, aim: string): Text[] {
-  const heir = replicasOf(topology, master.id).find(({ view }) => view?.masterLinkUp === true);
-  if (heir === undefined || master.slotCount === 0) return [];
-  return [say`${aim}: ${advice`trib failover ${seedsOf(topology)} ${argumentFor(heir)}`}`];
+  const promotedReplica = replicasOf(topology, master.id).find(({ view }) => view?.masterLinkUp === true);
+  if (promotedReplica === undefined || master.slotCount === 0) return [];
+  return [say`${aim}: ${advice`trib failover ${seedsOf(topology)} ${argumentFor(promotedReplica)}`}`];
 }

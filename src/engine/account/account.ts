@@ -53,8 +53,8 @@ export async function* accountForKeys(
     (flow) => isWritten(flow) || (flow.way === 'take-over' && tally.isComplete),
   );
   if (flows.length === 0) {
-    const { losses, ...found } = lossesIn(journal.damage);
-    if (journal.damage.length > 0 || earlier)
+    const { losses, ...found } = lossesIn(journal.lossReports);
+    if (journal.lossReports.length > 0 || earlier)
       yield { type: 'accounted', sent: 0, found: null, evicted: 0, leftOnSource: null, ...found, ...earlier };
     return { errors: losses, reason: reasonOf(losses, found.failures) };
   }
@@ -95,13 +95,16 @@ async function takeAccount(
   ];
   const evictions = await findEvictions(flows, facts, guards, recount);
   const evicted = sumOf(evictions, ({ keys }) => keys);
-  const damage = [...journal.damage, ...(tally.isComplete ? await doubtsAboutUnsaved(journal, recount) : [])];
+  const lossReports = [
+    ...journal.lossReports,
+    ...(tally.isComplete ? await doubtsAboutUnsaved(journal, recount) : []),
+  ];
   // A sync copies again what a target has lost, and compares both sides itself.
   const { losses, prevented, ...found }: Losses =
     facts.plan.operation === 'sync'
       ? { losses: [], missing: [] }
       : withEvictionDoubt(
-          await findLosses({ ...records, damage, facts, flows, counts, evicted, recount }),
+          await findLosses({ ...records, lossReports, facts, flows, counts, evicted, recount }),
           doubtAboutEvicted(facts, guards.all),
         );
   const { shortfall: _, ...numbers } = counts;

@@ -7,7 +7,7 @@ import { keyLines } from '../../core/key-lines.ts';
 import type { Guards } from '../../guards/guards.ts';
 import { KeysEvicted } from '../../guards/stops.ts';
 import type { TargetGuard } from '../../guards/target-guard.ts';
-import type { Damage } from '../../losses/evidence/records.ts';
+import type { LossReport } from '../../losses/evidence/records.ts';
 import type { MissingKeysVerdict } from '../../losses/judge/missing-keys.ts';
 import type { KeyBatch } from '../../losses/judge/unconfirmed.ts';
 import { batchesAtRisk } from '../../losses/judge/unconfirmed.ts';
@@ -46,7 +46,7 @@ export interface Records {
 }
 
 interface Ended extends Records {
-  readonly damage: readonly Damage[];
+  readonly lossReports: readonly LossReport[];
   readonly facts: Facts;
   readonly recount: Recount;
   readonly flows: readonly Flow[];
@@ -56,17 +56,17 @@ interface Ended extends Records {
 
 /** Each target is judged alone: by the verdict of its move if it has failed, and otherwise by counts and samples. */
 export async function findLosses(ended: Ended): Promise<Losses> {
-  const { flows, guards, damage, recount, tally } = ended;
+  const { flows, guards, lossReports, recount, tally } = ended;
   const failures = await findFailures(ended);
-  const damaged = SlotSet.fromRanges(damage.flatMap(({ slots }) => slots));
+  const damaged = SlotSet.fromRanges(lossReports.flatMap(({ slots }) => slots));
   const hasVerdict = ({ step, target }: Flow): boolean =>
     ('slots' in step && damaged.within(step.slots).size > 0) ||
     ((step.kind === 'move-slots' || step.kind === 'roll-back') &&
       failures.some(({ name }) => name === target.name));
   const judged = new Set(flows.filter(hasVerdict).map(({ target }) => target.name));
-  if (judged.size + damage.length === 0) return findOtherLosses(ended, failures, guards.all);
+  if (judged.size + lossReports.length === 0) return findOtherLosses(ended, failures, guards.all);
   const others = flows.filter(({ target }) => !judged.has(target.name));
-  const verdict = lossesIn(damage);
+  const verdict = lossesIn(lossReports);
   if (others.length === 0) return verdict;
   const counts = {
     ...(await recount.count(others, tally)),

@@ -10,7 +10,7 @@ import { counted } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
 import { unavoidable } from '../../core/unavoidable.ts';
 import { doubtWarning, restartNote, type TribEvent, warning } from '../../events/events.ts';
-import type { Damage } from '../../losses/evidence/records.ts';
+import type { LossReport } from '../../losses/evidence/records.ts';
 import { assess } from '../../losses/judge/assess.ts';
 import { inWords } from '../../losses/words/failures.ts';
 import type { Journal } from '../../move/journal/journal.ts';
@@ -71,8 +71,8 @@ export async function warnOfRestartedSources(flows: readonly Flow[], recount: Re
 }
 
 /** For the masters that have keys of the plan in none of their files. Call it after the count, so that it covers that time too. */
-export async function doubtsAboutUnsaved(journal: Journal, recount: Recount): Promise<Damage[]> {
-  const doubts = journal.unsaved.map(async (master): Promise<Damage[]> => {
+export async function doubtsAboutUnsaved(journal: Journal, recount: Recount): Promise<LossReport[]> {
+  const doubts = journal.unsaved.map(async (master): Promise<LossReport[]> => {
     const info = await askInfo(recount.pool.at(master), answerWithinMs);
     if (info !== undefined && (!hasRestarted(master, info) || info.get('role') === 'slave')) return [];
     const topology = await recount.topology();

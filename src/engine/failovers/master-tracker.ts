@@ -8,7 +8,7 @@ import { ifFailed } from '../../client/command.ts';
 import type { ClientPool } from '../../client/pool.ts';
 import { isFailing } from '../../cluster/model/merge.ts';
 import { nodeById, type Topology } from '../../cluster/model/topology.ts';
-import { hasDeposed } from '../../cluster/outages/broken-moves.ts';
+import { hasDemoted } from '../../cluster/outages/broken-moves.ts';
 import { AddedSteps } from '../../context/added-steps.ts';
 import type { Failovers, StepContext } from '../../context/context.ts';
 import type { Learned } from '../../context/learned.ts';
@@ -87,8 +87,8 @@ export class MasterTracker implements Failovers {
     this.#promotions.add(shard, runId, slots, hasAppendOnlyFile);
   }
 
-  deposes(master: NodeRef, runId: string): Promise<boolean> {
-    return this.#promotions.deposes(master, runId);
+  demotes(master: NodeRef, runId: string): Promise<boolean> {
+    return this.#promotions.demotes(master, runId);
   }
 
   async surveyFor(step: Step, context: StepContext): Promise<Topology> {
@@ -167,7 +167,7 @@ export class MasterTracker implements Failovers {
   #noteCutOff(succession: Succession, topology: Topology): void {
     const [former, master] = [succession.former, succession.master].map(({ id }) => nodeById(topology, id));
     const stream = former?.view?.replication.id;
-    if (stream !== undefined && former && master && hasDeposed(master, former))
+    if (stream !== undefined && former && master && hasDemoted(master, former))
       this.#learned.cutOff.add(stream);
   }
 

@@ -4,7 +4,7 @@ import { ifFailed } from '../../client/command.ts';
 import type { NodeClient } from '../../client/node-client.ts';
 import { nodeById } from '../../cluster/model/topology.ts';
 import { disklessLoad, keepsCopyOnDisk } from '../../cluster/settings/persistence.ts';
-import type { Outcome } from '../../context/context.ts';
+import type { StepOutcome } from '../../context/context.ts';
 import type { MasterInventory } from '../../losses/evidence/records.ts';
 import { assess } from '../../losses/judge/assess.ts';
 import { doubtOfElection } from '../../losses/judge/verdict.ts';
@@ -80,8 +80,8 @@ async function hasRefusedFormerStream(successor: NodeClient, refusedBefore: numb
 export async function promoting(
   step: StepOf<'failover'>,
   context: MoveContext,
-  run: () => Promise<Outcome>,
-): Promise<Outcome> {
+  run: () => Promise<StepOutcome>,
+): Promise<StepOutcome> {
   const { pool, restarts, journal } = context;
   const info = await infoOnceLoaded(pool.at(step.replica));
   const slots = nodeById(restarts.topology, step.master.id)?.slots ?? [];

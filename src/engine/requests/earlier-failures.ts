@@ -2,10 +2,10 @@
  * Deals with what failures have done to the shards and keys of an earlier run, before a later run goes on.
  */
 
-import { curesOf } from '../../cluster/findings/diagnosis.ts';
+import { directRemediesOf } from '../../cluster/findings/diagnosis.ts';
 import { findProblems } from '../../cluster/findings/health.ts';
 import { nameOfNode, nodeById, type Topology } from '../../cluster/model/topology.ts';
-import { hasDeposed } from '../../cluster/outages/broken-moves.ts';
+import { hasDemoted } from '../../cluster/outages/broken-moves.ts';
 import { saveRemedy } from '../../cluster/remedies/for-findings.ts';
 import { seedsOf } from '../../cluster/remedies/remedy.ts';
 import { type Context, withOptions } from '../../context/context.ts';
@@ -15,7 +15,7 @@ import type { Finished, TribEvent } from '../../events/events.ts';
 import { note } from '../../events/events.ts';
 import type { LeftJournal } from '../../move/journal/folder.ts';
 import { recoverySteps, refuseBesideUnfinished } from '../../move/recovery/left-journals.ts';
-import { mendingSteps } from '../../move/recovery/plan-shards.ts';
+import { shardRepairSteps } from '../../move/recovery/plan-shards.ts';
 import { successionsIn } from '../../plan/follow-failovers.ts';
 import { futureMaster } from '../../plan/new-masters.ts';
 import type { Plan, Step } from '../../plan/plan.ts';
@@ -34,16 +34,16 @@ const restComesLater =
  * Makes one shard again of a target and its promoted replica. Returns the cluster after that, or the last
  * event if the repair was not done.
  */
-export async function* mendShards(
+export async function* repairShards(
   given: Plan,
   found: Topology,
   resurvey: () => Promise<Topology>,
   context: Context,
 ): AsyncGenerator<TribEvent, Topology | Finished> {
   refuseWhileTargetIsCutOff(given, found);
-  const mending = mendingSteps(given, found);
-  if (mending.length === 0) return found;
-  const repair = plainPlan('fix', found.seed, mending, { ...given.options, engine: 'migrate' });
+  const repairSteps = shardRepairSteps(given, found);
+  if (repairSteps.length === 0) return found;
+  const repair = plainPlan('fix', found.seed, repairSteps, { ...given.options, engine: 'migrate' });
   const repaired = yield* runPlan(repair, found, withOptions(context, { savePlan: undefined }), { left: [] });
   if (repaired.outcome === 'planned') yield note(restComesLater);
   return repaired.outcome === 'done' ? resurvey() : repaired;
@@ -91,7 +91,7 @@ function refuseWhileTargetIsCutOff(plan: Plan, topology: Topology): void {
     ({ target }) => nodeById(topology, target.id) ?? [],
   );
   for (const target of targets) {
-    const successor = topology.nodes.find((node) => hasDeposed(node, target));
+    const successor = topology.nodes.find((node) => hasDemoted(node, target));
     if (successor === undefined) continue;
     throw new TribError(
       'unsafe',
@@ -117,7 +117,10 @@ function refuseWhileReplicaIsAhead(left: readonly LeftJournal[], topology: Topol
   throw new TribError('unsafe', joinText(emptied.map(({ message }) => message)), {
     reason: 'data-at-risk',
     unchanged: true,
-    hint: [...curesOf(emptied), say`Afterwards, continue with: ${advice`trib resume ${seedsOf(topology)}`}`],
+    hint: [
+      ...directRemediesOf(emptied),
+      say`Afterwards, continue with: ${advice`trib resume ${seedsOf(topology)}`}`,
+    ],
   });
 }
 

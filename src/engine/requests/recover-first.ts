@@ -15,11 +15,11 @@ import type { Background, RunContext } from '../approved-run.ts';
 import type { SeenFailovers } from '../failovers/undone-failovers.ts';
 import { runPlan } from '../run-plan.ts';
 import {
-  mendShards,
   noteSuccessions,
   recoveryOf,
   refuseIfKeysLack,
   refuseReopened,
+  repairShards,
   targetsWithSlots,
 } from './earlier-failures.ts';
 
@@ -31,7 +31,7 @@ export interface FollowedRun {
   readonly actual: Topology;
   readonly seenFailovers: SeenFailovers | undefined;
   /** True if a split shard has just been repaired. */
-  readonly isMended: boolean;
+  readonly isRepaired: boolean;
 }
 
 interface Following {
@@ -50,18 +50,18 @@ export async function* followEarlier(
   { resurvey, plansAnew, acceptsMissingKeys }: Following,
   context: Context,
 ): AsyncGenerator<TribEvent, FollowedRun | Finished> {
-  const mended = yield* mendShards(saved, found, resurvey, context);
-  if ('type' in mended) return mended;
-  const isMended = mended !== found;
+  const repairedTopology = yield* repairShards(saved, found, resurvey, context);
+  if ('type' in repairedTopology) return repairedTopology;
+  const isRepaired = repairedTopology !== found;
   const follows = !plansAnew || countMovedSlots(saved) > 0;
-  const seenFailovers = follows ? yield* noteSuccessions(saved, mended, !plansAnew) : undefined;
-  const actual = follows ? withSuccessions(mended, saved) : mended;
+  const seenFailovers = follows ? yield* noteSuccessions(saved, repairedTopology, !plansAnew) : undefined;
+  const actual = follows ? withSuccessions(repairedTopology, saved) : repairedTopology;
   const plan = followFailovers(saved, actual);
   if (!acceptsMissingKeys)
     await refuseIfKeysLack(plan, actual, context).catch((error: unknown) => {
-      throw isMended ? afterRepair(error) : error;
+      throw isRepaired ? afterRepair(error) : error;
     });
-  return { plan, actual, seenFailovers, isMended };
+  return { plan, actual, seenFailovers, isRepaired };
 }
 
 /**
@@ -70,7 +70,7 @@ export async function* followEarlier(
  */
 export async function* runAfterEarlier(
   plan: Plan,
-  { plan: earlierPlan, actual, seenFailovers }: Omit<FollowedRun, 'isMended'>,
+  { plan: earlierPlan, actual, seenFailovers }: Omit<FollowedRun, 'isRepaired'>,
   context: RunContext,
   background: Background,
 ): AsyncGenerator<TribEvent, Finished> {

@@ -69,7 +69,7 @@ export interface Start {
 type Repeating = Context<Repeatable & Pick<ZonedOptions, 'zones'>>;
 
 /** Returns the last event if nothing is left to plan, as after a plan that its repetition continues. */
-export async function* takeUpEarlier(
+export async function* resumeEarlier(
   found: Topology,
   context: Repeating,
 ): AsyncGenerator<TribEvent, Start | Finished> {
@@ -109,9 +109,15 @@ export function successorOf(node: ClusterNode, { projected, earlier }: Start): s
  * successor has the rest of the slots. The repeated line would succeed without moving them.
  */
 export function refuseReplacedSource(node: ClusterNode, start: Start): void {
-  const heir = nodeById(start.projected, successorOf(node, start));
-  if (heir === undefined || heir.id === node.id || isUp(node) || heir.slotCount === 0) return;
-  const message = `${nameOfNode(heir)} has replaced ${nameOfNode(node)} since the earlier run, and still has ${counted(heir.slotCount, 'slot')}.`;
+  const promotedReplica = nodeById(start.projected, successorOf(node, start));
+  if (
+    promotedReplica === undefined ||
+    promotedReplica.id === node.id ||
+    isUp(node) ||
+    promotedReplica.slotCount === 0
+  )
+    return;
+  const message = `${nameOfNode(promotedReplica)} has replaced ${nameOfNode(node)} since the earlier run, and still has ${counted(promotedReplica.slotCount, 'slot')}.`;
   throw new TribError('unsafe', message, {
     reason: 'plan-outdated',
     unchanged: true,

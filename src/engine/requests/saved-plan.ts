@@ -31,7 +31,7 @@ import type { Address } from '../../protocol/text/addresses.ts';
 import { findNodeAt, unlessFailed } from '../../survey/ask-node.ts';
 import { surveyNow } from '../../survey/survey.ts';
 import { surveyAfterElections } from '../failovers/elections.ts';
-import { withNewcomers } from '../joining-nodes.ts';
+import { withJoiningNodes } from '../joining-nodes.ts';
 import { runPlan } from '../run-plan.ts';
 import { surveySettled } from '../settle.ts';
 import { confirmRequest } from './confirm.ts';
@@ -71,7 +71,7 @@ export async function* runSavedPlan(
   try {
     return yield* runRest(earlier, left, isRepetition ? withWholeSaved(given, context) : context);
   } catch (error) {
-    throw earlier.isMended ? afterRepair(error) : error;
+    throw earlier.isRepaired ? afterRepair(error) : error;
   }
 }
 
@@ -215,7 +215,7 @@ async function surveyFor(plan: Plan, given: readonly Address[], context: Context
     ...nodesInPlan(plan).map(({ address }) => address),
   ];
   const resurvey = async (): Promise<Topology> =>
-    withNewcomers(plan, await surveySettled(context, seeds), pool);
+    withJoiningNodes(plan, await surveySettled(context, seeds), pool);
   // A master that has just been started counts as failing for up to twice the node timeout.
   const ends = idsOf(stepsOf(plan.steps, 'move-slots').flatMap(({ source, target }) => [source, target]));
   const returning = (topology: Topology) =>

@@ -31,9 +31,9 @@ import type { Tally } from '../tally.ts';
 import { Expectation } from './expectation.ts';
 import { Totals } from './totals.ts';
 
-type Running = Omit<MoveContext, 'failovers'>;
+type StallContext = Omit<MoveContext, 'failovers'>;
 
-interface Run {
+interface LockedRun {
   readonly plan: Plan;
   /** Before the first step. */
   readonly topology: Topology;
@@ -52,13 +52,13 @@ const connectTimeoutMs = 5000;
 const ping = { timeoutMs: 2000, waitMs: 0 };
 
 export class Stalls {
-  readonly #run: Run;
-  readonly #context: Running;
+  readonly #run: LockedRun;
+  readonly #context: StallContext;
   readonly #isMove: boolean;
   readonly #expectation: Expectation;
   readonly #totals: Totals;
 
-  constructor(run: Run, context: Running) {
+  constructor(run: LockedRun, context: StallContext) {
     const { plan, topology, tally } = run;
     this.#run = run;
     this.#context = context;
@@ -68,7 +68,7 @@ export class Stalls {
   }
 
   /** Returns the error that has stopped the plan, if any. Throws a TribError ("timeout") after a stall that ends the run. */
-  async execute(execute: (rest: Plan, context: Running) => Promise<void>): Promise<unknown> {
+  async execute(execute: (rest: Plan, context: StallContext) => Promise<void>): Promise<unknown> {
     const { plan, lock } = this.#run;
     if (this.#isMove) await this.#totals.begin();
     for (let rest = plan; ;) {
@@ -126,7 +126,7 @@ export class Stalls {
     while (this.#isMove && tally.isComplete && (await this.#untilConnected())) {
       try {
         await lock.takeAgain();
-        return await this.#takeUp();
+        return await this.#resumeFrom();
       } catch (error) {
         const { text } = asFailure(error);
         if ((await this.#expiry()) === undefined)
@@ -159,7 +159,7 @@ export class Stalls {
   }
 
   /** Throws a TribError with the reasons against it. */
-  async #takeUp(): Promise<Plan> {
+  async #resumeFrom(): Promise<Plan> {
     const { plan, topology, approved, tally } = this.#run;
     const context = this.#context;
     // A source may have left the cluster by now.

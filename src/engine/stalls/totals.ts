@@ -14,13 +14,13 @@ import { countKeysBySlot } from '../../survey/slot-keys.ts';
 import type { Tally } from '../tally.ts';
 import { stagesIn } from './expectation.ts';
 
-type Running = Pick<MoveContext, 'emit' | 'pool' | 'journal'>;
+type TotalsContext = Pick<MoveContext, 'emit' | 'pool' | 'journal'>;
 
 export class Totals {
   readonly #plan: Plan;
   readonly #before: Topology;
   readonly #tally: Tally;
-  readonly #context: Running;
+  readonly #context: TotalsContext;
   /** Indexes in the plan. */
   readonly #steps = { 'step-started': new Set<number>(), 'step-finished': new Set<number>() };
   /** The keys to move, by "SOURCE to TARGET". */
@@ -29,7 +29,7 @@ export class Totals {
   readonly #earlier = new Map<number, number>();
   #hasStalled = false;
 
-  constructor(plan: Plan, before: Topology, tally: Tally, context: Running) {
+  constructor(plan: Plan, before: Topology, tally: Tally, context: TotalsContext) {
     this.#plan = plan;
     this.#before = before;
     this.#tally = tally;

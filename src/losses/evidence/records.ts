@@ -121,7 +121,7 @@ export interface HandOver extends Pick<MoveAttempt, 'source' | 'sourceReplicas'>
 export type Leftover = readonly [database: number, name: string];
 
 /** A verdict, with the words in which the operator gets it. */
-export interface Damage extends FailureReport {
+export interface LossReport extends FailureReport {
   /** Escaped names of some of the keys. */
   readonly names: readonly string[];
   readonly message: Text;
@@ -155,10 +155,10 @@ export type JournalRecord =
   | { readonly type: 'ended'; readonly legId: string }
   /** The same for slots. Only trib 0.4 wrote this. */
   | { readonly type: 'settled'; readonly slots: readonly SlotRange[] }
-  | { readonly type: 'damage'; readonly damage: Damage }
+  | { readonly type: 'damage'; readonly damage: LossReport }
   /** Keys of these slots had moved before any run of this journal. */
   | { readonly type: 'unjournaled'; readonly slots: readonly SlotRange[] }
-  /** The operator has been told of all damage so far. */
+  /** The operator has been told of all losses so far. */
   | { readonly type: 'reported' };
 
 export function readingSchema() {
@@ -166,12 +166,12 @@ export function readingSchema() {
   return v.object({ runId: text, replicationId: v.optional(text, ''), offset: v.optional(count, 0) });
 }
 
-export function damageSchema(): v.GenericSchema<unknown, Damage> {
+export function lossReportSchema(): v.GenericSchema<unknown, LossReport> {
   const { text, texts, count, slots } = fieldSchemas();
   return v.object({
     is: v.pipe(
       text,
-      v.transform((is): Damage['is'] => (is === 'lost' ? is : 'unknown')),
+      v.transform((is): LossReport['is'] => (is === 'lost' ? is : 'unknown')),
     ),
     keys: count,
     slots,
@@ -246,7 +246,7 @@ export function recordSchema(begunMs: number): v.GenericSchema<unknown, JournalR
     v.object({ type: v.literal('ended'), legId: text }),
     v.object({ type: v.literal('settled'), slots }),
     v.object({ type: v.literal('unjournaled'), slots }),
-    v.object({ type: v.literal('damage'), damage: damageSchema() }),
+    v.object({ type: v.literal('damage'), damage: lossReportSchema() }),
     v.object({ type: v.literal('reported') }),
   ]);
 }
@@ -277,6 +277,6 @@ export function membersOf({ source, target, sourceReplicas, targetReplicas }: Mo
 }
 
 /** All verdicts so far, reported or not. */
-export function damageIn(records: readonly JournalRecord[]): Damage[] {
+export function lossReportsIn(records: readonly JournalRecord[]): LossReport[] {
   return records.flatMap((record) => (record.type === 'damage' ? record.damage : []));
 }

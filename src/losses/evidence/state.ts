@@ -2,10 +2,10 @@
 
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import type {
-  Damage,
   HandOver,
   JournalRecord,
   Leftover,
+  LossReport,
   MasterInventory,
   MoveAttempt,
   SlotRecord,
@@ -41,16 +41,16 @@ export class JournalState {
   readonly #inventories = new Map<string, MasterInventory>();
   readonly #handOvers = new Map<string, HandOver>();
   readonly #leftovers = new Map<number, readonly Leftover[]>();
-  readonly #damage: Damage[] = [];
-  readonly #reported: Damage[] = [];
+  readonly #lossReports: LossReport[] = [];
+  readonly #reported: LossReport[] = [];
 
   /** The recorded losses and doubts that have not been reported yet. */
-  protected get recordedDamage(): readonly Damage[] {
-    return this.#damage;
+  protected get recordedLossReports(): readonly LossReport[] {
+    return this.#lossReports;
   }
 
   /** What earlier runs have reported before they stopped. */
-  get reported(): readonly Damage[] {
+  get reported(): readonly LossReport[] {
     return this.#reported;
   }
 
@@ -176,13 +176,13 @@ export class JournalState {
         for (const slot of SlotSet.fromRanges(record.slots)) this.#entries.delete(slot);
         break;
       case 'damage':
-        this.#damage.push(record.damage);
+        this.#lossReports.push(record.damage);
         break;
       case 'unjournaled':
         this.unjournaled.addAll(SlotSet.fromRanges(record.slots));
         break;
       case 'reported':
-        this.#reported.push(...this.#damage.splice(0));
+        this.#reported.push(...this.#lossReports.splice(0));
     }
   }
 

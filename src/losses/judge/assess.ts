@@ -12,7 +12,7 @@ import { fateOfWrites } from '../../protocol/text/history.ts';
 import { isMaster, ownLineOf, ownsAll } from '../../protocol/text/nodes.ts';
 import { hasLostSlotsAfterFailure, mayHaveLostWrites } from '../../protocol/text/server-replies.ts';
 import { isUnderWay } from '../../protocol/text/slot-migrations.ts';
-import type { Damage, HandOver } from '../evidence/records.ts';
+import type { HandOver, LossReport } from '../evidence/records.ts';
 import type { JournalState } from '../evidence/state.ts';
 import type {
   MigrationEnd,
@@ -28,7 +28,7 @@ import type { FailureVerdict } from './verdict.ts';
 import { doubtOfElection } from './verdict.ts';
 
 interface Journal extends Pick<JournalState, 'get' | 'reported'> {
-  readonly damage: readonly Damage[];
+  readonly lossReports: readonly LossReport[];
 }
 
 export interface Assessment {
@@ -157,7 +157,7 @@ function ofMaster(
   journal: Journal,
 ): Assessment {
   const held = SlotSet.fromRanges(before.slots);
-  const told = [...journal.reported, ...journal.damage].filter(
+  const told = [...journal.reported, ...journal.lossReports].filter(
     (one) => !isUnsaved && held.within(one.slots).size > 0,
   );
   const keys = Math.max(0, before.keys - found - sumOf(told, (one) => one.keys));

@@ -18,7 +18,7 @@ export function undoneElectionOf({ id, statistics = [] }: MasterInventory, topol
   // A master that has received votes has won its shard back in a regular failover.
   if (master?.view === undefined || since(master, 'votes') > 0) return undefined;
   const majority = Math.floor(slotHolders(topology).length / 2) + 1;
-  const wasDeposed = (replica: ClusterNode): boolean => {
+  const wasDemoted = (replica: ClusterNode): boolean => {
     const follows = replica.masterId === id;
     // Elections that fail bring votes too. Only one that was won begins a replication stream which the master cannot continue.
     const hasDiverged =
@@ -29,6 +29,6 @@ export function undoneElectionOf({ id, statistics = [] }: MasterInventory, topol
   };
   const replica = statistics
     .flatMap((one) => (one.id === id ? [] : (nodeById(topology, one.id) ?? [])))
-    .find(wasDeposed);
+    .find(wasDemoted);
   return replica && { master, replica, slots: [...master.slots, ...replica.slots] };
 }

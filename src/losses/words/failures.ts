@@ -7,13 +7,13 @@ import type { NodeRef } from '../../plan/steps/step-kind.ts';
 import { nameOfRef } from '../../plan/steps/step-kind.ts';
 import type { SlotRange } from '../../protocol/slots/slot-set.ts';
 import { formatRanges, nameSlots, SlotSet } from '../../protocol/slots/slot-set.ts';
-import type { Damage, HandOver, MasterInventory, MoveAttempt, ServerStats } from '../evidence/records.ts';
+import type { HandOver, LossReport, MasterInventory, MoveAttempt, ServerStats } from '../evidence/records.ts';
 import type { KeyFates } from '../judge/key-fates.ts';
 import type { FailureVerdict, TargetFailure } from '../judge/verdict.ts';
 
 type Words = readonly [message: Text, hint: Text];
 
-export function inWords(verdict: FailureVerdict): Damage {
+export function inWords(verdict: FailureVerdict): LossReport {
   const { is, cause, slots, keys, checked, names = [] } = verdict;
   const [message, hint] = wordsOf(verdict, nameSlots(SlotSet.fromRanges(slots)));
   return { is, cause, slots, keys, checked, names, message: say`${message}`, hint: say`${hint}` };

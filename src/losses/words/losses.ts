@@ -9,9 +9,9 @@ import { keyLines } from '../../core/key-lines.ts';
 import type { Plan } from '../../plan/plan.ts';
 import type { Account, FailureReport } from '../../plan/reports.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
-import type { Damage } from '../evidence/records.ts';
+import type { LossReport } from '../evidence/records.ts';
 
-export function reportOf({ is, cause, slots, keys, checked }: Damage): FailureReport {
+export function reportOf({ is, cause, slots, keys, checked }: LossReport): FailureReport {
   return { is, cause, slots, keys, checked };
 }
 
@@ -22,10 +22,10 @@ export type Losses = Pick<Account, 'missing' | 'doubt' | 'lost' | 'lostSlots' | 
 };
 
 /** The verdict of the moves, as errors and fields of the account. */
-export function lossesIn(damage: readonly Damage[]): Losses {
-  const lost = damage.filter(({ is }) => is === 'lost');
-  const doubt = joinText(damage.flatMap(({ is, message }) => (is === 'unknown' ? message : [])));
-  const losses = damage.map(({ is, message, names, keys, hint }) => {
+export function lossesIn(lossReports: readonly LossReport[]): Losses {
+  const lost = lossReports.filter(({ is }) => is === 'lost');
+  const doubt = joinText(lossReports.flatMap(({ is, message }) => (is === 'unknown' ? message : [])));
+  const losses = lossReports.map(({ is, message, names, keys, hint }) => {
     const lines = is === 'lost' ? [say`*** ${message}`] : [message];
     const listed =
       names.length === 0
@@ -40,11 +40,11 @@ export function lossesIn(damage: readonly Damage[]): Losses {
   return {
     ...{
       losses,
-      missing: damage.flatMap(({ keys, names }) => (keys > 0 ? names : [])),
+      missing: lossReports.flatMap(({ keys, names }) => (keys > 0 ? names : [])),
       ...(doubt !== '' && { doubt }),
     },
-    ...(damage.length > 0 && {
-      failures: damage.map(reportOf),
+    ...(lossReports.length > 0 && {
+      failures: lossReports.map(reportOf),
     }),
     ...(lost.length > 0 && { lost: sumOf(lost, ({ keys }) => keys), lostSlots }),
   };

@@ -16,7 +16,7 @@ import type { AtomicDialect } from './dialects.ts';
  */
 const bytesAtOnce = 2 ** 30;
 /**
- * trib can only give way between migrations, so those of a busy master are short. But each begins with a fork, which takes
+ * trib can only throttle between migrations, so those of a busy master are short. But each begins with a fork, which takes
  * longer the more data the source has.
  */
 const leastBytesAtOnce = 2 ** 24;
@@ -27,7 +27,7 @@ const joinedShare = 0.25;
 /** Where many ranges overflow a buffer of the source. The limit depends on the allocator: 8 with jemalloc. */
 const safeRanges = 4;
 
-export class Portions {
+export class SlotGroups {
   readonly #source: NodeClient;
   /** By slot. */
   readonly #keys: ReadonlyMap<number, number>;
@@ -53,11 +53,15 @@ export class Portions {
   }
 
   /** Throws a TribError. */
-  static async of(dialect: AtomicDialect, ends: Ends, keys: ReadonlyMap<number, number>): Promise<Portions> {
-    if (!blocksToDelete(dialect.brand)) return new Portions(ends, keys);
+  static async of(
+    dialect: AtomicDialect,
+    ends: Ends,
+    keys: ReadonlyMap<number, number>,
+  ): Promise<SlotGroups> {
+    if (!blocksToDelete(dialect.brand)) return new SlotGroups(ends, keys);
     const nodeTimeoutMs = await askNodeTimeoutMs(ends.source);
     const deletion = new DeletionTime(sumOf(keys.values()), averageKeyBytes(ends.sourceInfo), nodeTimeoutMs);
-    return new Portions(ends, keys, deletion);
+    return new SlotGroups(ends, keys, deletion);
   }
 
   /** The first slots for one migration, at least one. `share`: the part of the masters' time that trib may take. */
@@ -68,37 +72,37 @@ export class Portions {
       this.#deletion?.maxKeys ?? Number.POSITIVE_INFINITY,
     );
     const all = [...slots];
-    const portion = this.#first(all, maxKeys);
+    const slotGroup = this.#first(all, maxKeys);
     // Each migration has fixed costs, so a small rest joins the one before it.
     const withRest = this.#first(all, maxKeys * (1 + joinedShare));
-    return withRest.length === all.length ? withRest : portion;
+    return withRest.length === all.length ? withRest : slotGroup;
   }
   /** The part of a migration's time that is work, from 0 to 1: a small one mostly waits for timers of the servers. */
-  weightOf(portion: readonly number[]): number {
-    return Math.min(1, (this.#keysIn(portion) * this.#bytesOfKey) / leastBytesAtOnce);
+  weightOf(slotGroup: readonly number[]): number {
+    return Math.min(1, (this.#keysIn(slotGroup) * this.#bytesOfKey) / leastBytesAtOnce);
   }
 
   /** Records for how long the end of a migration has blocked its source. Throws a TribError. */
-  async learn(portion: readonly number[], blockedMs: number, hasClients: boolean): Promise<void> {
+  async learn(slotGroup: readonly number[], blockedMs: number, hasClients: boolean): Promise<void> {
     if (this.#deletion === undefined) return;
-    this.#deletion.learn(this.#keysIn(portion), blockedMs, await askForkMs(this.#source), hasClients);
+    this.#deletion.learn(this.#keysIn(slotGroup), blockedMs, await askForkMs(this.#source), hasClients);
   }
 
   #first(slots: readonly number[], maxKeys: number): number[] {
-    const portion: number[] = [];
+    const slotGroup: number[] = [];
     let keys = 0;
     let ranges = 0;
     for (const slot of slots) {
       keys += this.#keys.get(slot) ?? 0;
-      if (portion.at(-1) !== slot - 1) ranges++;
-      if (portion.length > 0 && (keys > maxKeys || ranges > this.#maxRanges)) break;
-      portion.push(slot);
+      if (slotGroup.at(-1) !== slot - 1) ranges++;
+      if (slotGroup.length > 0 && (keys > maxKeys || ranges > this.#maxRanges)) break;
+      slotGroup.push(slot);
     }
-    return portion;
+    return slotGroup;
   }
 
-  #keysIn(portion: readonly number[]): number {
-    return sumOf(portion, (slot) => this.#keys.get(slot) ?? 0);
+  #keysIn(slotGroup: readonly number[]): number {
+    return sumOf(slotGroup, (slot) => this.#keys.get(slot) ?? 0);
   }
 }
 

@@ -1,6 +1,6 @@
 /** Adds to the state of a journal what only this run knows about its attempts. None of it is written to the journal. */
 
-import type { Damage, MoveAttempt } from '../../losses/evidence/records.ts';
+import type { LossReport, MoveAttempt } from '../../losses/evidence/records.ts';
 import type { SlotsView } from '../../losses/evidence/state.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import { MasterNotes } from './master-notes.ts';
@@ -9,16 +9,16 @@ export class AttemptNotes extends MasterNotes {
   readonly #restorableIds = new Set<string>();
   readonly #watchedIds = new Set<string>();
   readonly #finishedElsewhereIds = new Set<string>();
-  readonly #unresolved = new Map<string, readonly Damage[]>();
+  readonly #unresolved = new Map<string, readonly LossReport[]>();
   readonly #newToTarget = new Map<string, SlotSet>();
 
-  protected get unresolvedDamage(): Damage[] {
+  protected get unresolvedLossReports(): LossReport[] {
     return [...new Set([...this.#unresolved.values()].flat())];
   }
 
-  /** Keeps the damage for this run's report, but out of the journal, so that `trib resume` judges the attempt again. */
-  leaveToResume({ id }: MoveAttempt, damage: readonly Damage[]): void {
-    this.#unresolved.set(id, damage);
+  /** Keeps the loss reports for this run's report, but out of the journal, so that `trib resume` judges the attempt again. */
+  leaveToResume({ id }: MoveAttempt, lossReports: readonly LossReport[]): void {
+    this.#unresolved.set(id, lossReports);
   }
 
   isLeftToResume({ id }: MoveAttempt): boolean {

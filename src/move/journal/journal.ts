@@ -9,10 +9,10 @@ import { Semaphore } from '../../core/semaphore.ts';
 import {
   attemptsIn,
   type Batch,
-  type Damage,
   type HandOver,
   type JournalRecord,
   type Leftover,
+  type LossReport,
   type MasterInventory,
   type MoveAttempt,
   type SlotRecord,
@@ -62,13 +62,13 @@ export class Journal extends AttemptNotes {
   }
 
   /** The losses and doubts that have not been reported to the operator yet. */
-  get damage(): readonly Damage[] {
-    return [...this.recordedDamage, ...this.unresolvedDamage];
+  get lossReports(): readonly LossReport[] {
+    return [...this.recordedLossReports, ...this.unresolvedLossReports];
   }
 
   /** The masters that have restarted without a loss that trib could find. */
   get restartedUnharmed(): MasterInventory[] {
-    const harmed = SlotSet.fromRanges([...this.damage, ...this.reported].flatMap(({ slots }) => slots));
+    const harmed = SlotSet.fromRanges([...this.lossReports, ...this.reported].flatMap(({ slots }) => slots));
     return this.inventories.filter(
       ({ id, slots }) => this.restartedIds.has(id) && harmed.within(slots).size === 0,
     );
@@ -100,7 +100,7 @@ export class Journal extends AttemptNotes {
    * has had no time to copy these.
    */
   mayHaveLastCopy({ id }: NodeRef): boolean {
-    const missing = this.damage.flatMap(({ keys, slots }) => (keys > 0 ? slots : []));
+    const missing = this.lossReports.flatMap(({ keys, slots }) => (keys > 0 ? slots : []));
     const gave = (attempt: MoveAttempt): boolean =>
       attempt.source.id === id &&
       !this.hasAllCopies(attempt) &&
@@ -325,11 +325,11 @@ export class Journal extends AttemptNotes {
     this.#add({ type: 'put-back', legId: attemptId, position: position + keys.length });
   }
 
-  recordDamage(damage: Damage): void {
-    this.#add({ type: 'damage', damage });
+  recordLossReport(report: LossReport): void {
+    this.#add({ type: 'damage', damage: report });
   }
 
-  markDamageReported(): void {
+  markLossesReported(): void {
     this.#add({ type: 'reported' });
   }
 
@@ -385,14 +385,14 @@ export class Journal extends AttemptNotes {
     });
   };
 
-  /** Deletes the files, unless a later run needs them. `isReported`: the operator is told of the damage. */
+  /** Deletes the files, unless a later run needs them. `isReported`: the operator is told of the losses. */
   close({ isReported, isPlanDone }: { isReported: boolean; isPlanDone: boolean }): void {
     const [path, folder] = [this.#file?.path ?? this.#brokenPath, this.folder];
     if (this.attemptCount === 0 || folder === undefined) return;
     if (isReported) unlessSystemError(() => this.#file?.append({ type: 'reported' }));
     for (const store of [this.#file, ...this.#stores.values()]) store?.close();
     // Keep verdicts until they are reported and the plan is done: the run that finishes the move must repeat them.
-    const hasNews = this.reported.length + this.recordedDamage.length > 0 && !(isReported && isPlanDone);
+    const hasNews = this.reported.length + this.recordedLossReports.length > 0 && !(isReported && isPlanDone);
     const hasDoubt = this.handOvers.some(({ isInDoubt }) => isInDoubt);
     const isKept = this.attempts.length > 0 || this.#hasOldCopies || hasNews || hasDoubt;
     if (!isKept) folder.remove([...this.#leftPaths, ...(path === undefined ? [] : [path])]);

@@ -7,7 +7,7 @@ import { nodeById, slotOwners } from '../../cluster/model/topology.ts';
 import { slotsInDoubt } from '../../cluster/slots/slot-facts.ts';
 import { sumOf } from '../../core/collections.ts';
 import type { MoveAttempt } from '../../losses/evidence/records.ts';
-import { attemptsIn, damageIn } from '../../losses/evidence/records.ts';
+import { attemptsIn, lossReportsIn } from '../../losses/evidence/records.ts';
 import type { Entry } from '../../losses/evidence/state.ts';
 import type { Plan } from '../../plan/plan.ts';
 import { stepsOf } from '../../plan/steps/kinds.ts';
@@ -89,7 +89,7 @@ export async function isEndedByAnother(
   pool: ClientPool,
 ): Promise<boolean> {
   // After a verdict of missing keys, closed slots are no sign of somebody else: our own `trib fix` closes them.
-  const hasVerdict = damageIn(left.records).some(({ keys }) => keys > 0);
+  const hasVerdict = lossReportsIn(left.records).some(({ keys }) => keys > 0);
   // A journal that lacks records does not show how far its own run has come.
   if (left.records.some(({ type }) => type === 'incomplete')) return false;
   const journal = await readJournal(folder, [left]);

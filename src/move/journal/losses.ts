@@ -3,7 +3,7 @@
 import * as v from 'valibot';
 import { type Remedy, remediesOf, type Text } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
-import type { Damage } from '../../losses/evidence/records.ts';
+import type { LossReport } from '../../losses/evidence/records.ts';
 import { messageSchema, remedySchema } from '../../losses/evidence/stored-advice.ts';
 import type { Plan } from '../../plan/plan.ts';
 
@@ -19,21 +19,21 @@ export interface LossListener {
   readonly onLosses?: (losses: readonly ReportedLoss[], completed: Plan | undefined) => void;
 }
 
-/** What a run that ends with `failure` reports in `errors`, after the `earlier` damage. Empty if it has found nothing new. */
+/** What a run that ends with `failure` reports in `errors`, after the `earlier` loss reports. Empty if it has found nothing new. */
 export function reportedLosses(
-  earlier: readonly Damage[],
+  earlier: readonly LossReport[],
   errors: readonly TribError[],
   failure: unknown,
 ): ReportedLoss[] {
   if (errors.length === 0) return [];
   const isLost = failure instanceof TribError && failure.reason === 'keys-lost';
   return [
-    ...earlier.map(lossOfDamage),
+    ...earlier.map(lossOfReport),
     ...errors.map(({ text, remedies }) => ({ isLost, message: text, parts: remedies })),
   ];
 }
 
-export function lossOfDamage({ is, message, hint }: Damage): ReportedLoss {
+export function lossOfReport({ is, message, hint }: LossReport): ReportedLoss {
   return { isLost: is === 'lost', message, parts: remediesOf(hint) };
 }
 

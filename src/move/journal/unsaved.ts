@@ -8,9 +8,9 @@ import * as v from 'valibot';
 import { unlessSystemError } from '../../core/expected-errors.ts';
 import { tryParseJson } from '../../core/schema.ts';
 import {
-  type Damage,
-  damageSchema,
   inventorySchema,
+  type LossReport,
+  lossReportSchema,
   type MasterInventory,
 } from '../../losses/evidence/records.ts';
 import { fieldSchemas } from '../../plan/field-schemas.ts';
@@ -31,7 +31,7 @@ export interface Unsaved {
   /** The last slots that it has received, with their number of keys. An older snapshot lacks these. */
   readonly latest?: { readonly slots: readonly SlotRange[]; readonly keys: number } | undefined;
   /** What a restart has cost, as the operator was told. */
-  readonly reported: readonly Damage[];
+  readonly reported: readonly LossReport[];
 }
 
 /**
@@ -50,7 +50,7 @@ export class UnsavedFolder {
     const { texts, count, flag, slots } = fieldSchemas();
     const schema = v.object({
       ...{ atMs: count, holding: inventorySchema(), giverIds: texts },
-      ...{ mustSave: flag, reported: v.array(damageSchema()) },
+      ...{ mustSave: flag, reported: v.array(lossReportSchema()) },
       planned: v.optional(slots),
       latest: v.optional(v.object({ slots, keys: count })),
     });

@@ -119,23 +119,25 @@ export class BatchPath implements CutLimits {
   }
 
   /** True if the keys may be read before the earlier requests are sent. */
-  #mayJoin({ portion }: Cut, earlier: readonly Cut[]): boolean {
+  #mayJoin({ sendable }: Cut, earlier: readonly Cut[]): boolean {
     if (earlier.length === 0) return true;
     const { paused = false, keysPerSecond = null } = this.#context.pace?.limits ?? {};
     if (paused || keysPerSecond !== null || this.#ends.log?.isFull === true) return false;
-    const portions = [portion, ...earlier.map((cut) => cut.portion)];
-    return portions.every(({ fits }) => fits) && sumOf(portions, ({ bytes }) => bytes) <= portion.roomBytes;
+    const sendables = [sendable, ...earlier.map((cut) => cut.sendable)];
+    return (
+      sendables.every(({ fits }) => fits) && sumOf(sendables, ({ bytes }) => bytes) <= sendable.roomBytes
+    );
   }
 
-  #begin({ batches, portion }: Cut): Request {
+  #begin({ batches, sendable }: Cut): Request {
     const { log, source } = this.#ends;
-    const entry = log?.begin(batches, portion);
+    const entry = log?.begin(batches, sendable);
     const questions = batches.map(({ keys }) =>
       log && entry?.copies === 'ahead'
         ? log.questions(keys, 'source')
         : this.#guard.expiries.questions(source, keys),
     );
-    return { batches, portion, entry, questions, heldMs: 0 };
+    return { batches, sendable, entry, questions, heldMs: 0 };
   }
 
   /** Asks the questions of the first requests, which no MIGRATE carries. */
@@ -184,11 +186,11 @@ export class BatchPath implements CutLimits {
 
   async #migrate(now: Request, ready: readonly Request[], later: readonly Request[], replace: boolean) {
     const { target, targetForSource, lost, targetServes, verify, log } = this.#ends;
-    const { batches, portion, entry, questions } = now;
+    const { batches, sendable, entry, questions } = now;
     const [source, sendsAlone, { skipsThrottle }] = [this.#sourceOf(now), this.#hasClients, this];
     const { database } = source;
     const ends = { source, target, lost, sourceImports: targetServes, skipsThrottle, verify, sendsAlone };
-    const cargo = { lists: batches.map(({ keys }) => keys), portion };
+    const cargo = { lists: batches.map(({ keys }) => keys), sendable };
     using _ = await this.#takeRoom([now, ...later]);
     using clearance = await this.sender.clear(ends, cargo, database);
     for (const request of ready) if (!later.includes(request)) request.heldMs += clearance.heldMs;
@@ -269,8 +271,8 @@ export class BatchPath implements CutLimits {
     if (keys.length === 0) return;
     const batch = { ...first, keys: KeyList.of(keys) };
     await this.sender.untilNoneCanArrive(this.#ends);
-    const portion = await this.sender.measureAll(keys, this.#ends.stream.in(batch.database));
-    const request = this.#begin({ batches: [batch], portion });
+    const sendable = await this.sender.measureAll(keys, this.#ends.stream.in(batch.database));
+    const request = this.#begin({ batches: [batch], sendable });
     try {
       await this.#record([request], await this.#read([request]));
       await request.entry?.synced;
@@ -299,8 +301,8 @@ export class BatchPath implements CutLimits {
   }
 
   #takeRoom(requests: readonly Request[]): Promise<Disposable> {
-    const shares = requests.map(({ entry, portion }) =>
-      entry?.copies === 'ahead' ? portion.bytes / portion.roomBytes : 0,
+    const shares = requests.map(({ entry, sendable }) =>
+      entry?.copies === 'ahead' ? sendable.bytes / sendable.roomBytes : 0,
     );
     return this.#room.take(Math.ceil(roomParts * sumOf(shares)));
   }

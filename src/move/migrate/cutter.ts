@@ -4,7 +4,7 @@ import { NotNow } from '../../client/command.ts';
 import { sumOf } from '../../core/collections.ts';
 import { outcomeIgnored } from '../../core/expected-errors.ts';
 import type { Measured } from '../../transfer/migrate/key-sizes.ts';
-import type { Portion, SizeGuard } from '../../transfer/migrate/size-guard.ts';
+import type { SendableKeys, SizeGuard } from '../../transfer/migrate/size-guard.ts';
 import type { KeysOfSlot } from './batch-log.ts';
 import type { DrainEnds, Listed } from './drain-ends.ts';
 
@@ -19,7 +19,7 @@ export interface Batch extends KeysOfSlot {
 /** The batches of one request. They are of one database. */
 export interface Cut {
   readonly batches: readonly Batch[];
-  readonly portion: Portion;
+  readonly sendable: SendableKeys;
 }
 
 /** These limits follow the speed and the load of the masters. */
@@ -65,24 +65,24 @@ export class Cutter {
 
   async #next(limits: CutLimits): Promise<Cut | undefined> {
     const batches: Batch[] = [];
-    let portion: Portion | undefined;
+    let sendable: SendableKeys | undefined;
     for (let first = await this.#first(); first !== undefined; first = await this.#first()) {
       const { listed, sizes, next } = first;
       const { slot, database, keys } = listed;
       const wanted = Math.min(keys.length - next, limits.batchKeys);
       const counts = [...batches.map((batch) => batch.keys.length), wanted];
       // A slot is not divided to fill a request.
-      if (portion !== undefined && (wanted < keys.length || !limits.fitTogether(counts))) break;
-      const cut = await this.#guard.cut(sizes, next, next + wanted, limits.pauseMs, portion);
-      if (portion !== undefined && cut.count < keys.length) break;
+      if (sendable !== undefined && (wanted < keys.length || !limits.fitTogether(counts))) break;
+      const cut = await this.#guard.cut(sizes, next, next + wanted, limits.pauseMs, sendable);
+      if (sendable !== undefined && cut.count < keys.length) break;
       if (cut.count > 0) batches.push({ slot, database, keys: keys.slice(next, next + cut.count), listed });
-      if (cut.count > 0) portion = cut;
+      if (cut.count > 0) sendable = cut;
       if (cut.stays !== undefined)
         listed.staying.set(cut.stays.key.latin1Slice(), { ...cut.stays, database });
       first.next += cut.count + (cut.stays === undefined ? 0 : 1);
       if (first.next === keys.length) this.#measured.shift();
     }
-    return portion && { batches, portion };
+    return sendable && { batches, sendable };
   }
 
   async #first(): Promise<Waiting | undefined> {

@@ -94,7 +94,7 @@ export function nextRound(waiting: Counted, ends: Ends, context: StepContext): n
   const isKnown = context.guards.of(ends.target).ageMs > untilKnownMs;
   const limit = {
     slots: Math.min(slots, harmless, isKnown ? slots : Math.floor(ends.targetSlots.size / ownedForEachOpen)),
-    keys: Math.min(keys, context.pace?.portionKeys ?? keys),
+    keys: Math.min(keys, context.pace?.keysPerRequest ?? keys),
   };
   return Math.max(1, fitting(waiting, limit));
 }

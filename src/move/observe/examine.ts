@@ -26,7 +26,7 @@ import { nameOfKey } from '../../transfer/live/scope.ts';
 import { readBatches } from '../journal/batches.ts';
 import type { LeftJournal } from '../journal/folder.ts';
 import type { Journal } from '../journal/journal.ts';
-import type { Scene } from './present-shards.ts';
+import type { PresentShards } from './present-shards.ts';
 import { findShortSlots } from './short-slots.ts';
 
 /** How many keys, batches and bytes of values are looked up concurrently. */
@@ -44,33 +44,33 @@ export type CopyPlace = 'target' | 'file' | 'journal' | undefined;
 export type UseCopies = (
   sighting: Sighting,
   uses: readonly (CopyUse | undefined)[],
-  scene: Scene,
+  shardsNow: PresentShards,
 ) => Promise<readonly CopyPlace[]>;
 
 /**
- * Finds out which keys of the attempts were kept, lost or are in doubt. `scenes`: of attempts between the same two
+ * Finds out which keys of the attempts were kept, lost or are in doubt. `shardsOfAttempts`: of attempts between the same two
  * shards, oldest first. Changes nothing, except through `useCopies`. Throws a TribError.
  */
 export async function examine(
-  scenes: readonly Scene[],
+  shardsOfAttempts: readonly PresentShards[],
   journal: Journal,
   useCopies: UseCopies,
 ): Promise<KeyFates> {
   const sum = new KeyFates();
-  if (scenes.some(({ shown }) => shown.change.cut !== undefined)) sum.checked.add('offsets');
-  const failed = scenes.filter(
+  if (shardsOfAttempts.some(({ shown }) => shown.change.cut !== undefined)) sum.checked.add('offsets');
+  const failed = shardsOfAttempts.filter(
     ({ attempt, shown }) => !keepsAllWrites(shown.change) || journal.stateOf(attempt).unclaimed.size > 0,
   );
-  for (const scene of failed) await addOldCopies(sum, scene, journal);
+  for (const shardsNow of failed) await addOldCopies(sum, shardsNow, journal);
   const survivors: Survivors[] = [];
-  for (const scene of failed) survivors.push(await survivorsOf(scene, journal));
+  for (const shardsNow of failed) survivors.push(await survivorsOf(shardsNow, journal));
   const dropped = await droppedSlots(failed, journal);
   // Take the newest attempt first: a key that one attempt has left on the source has a newer copy in the next.
-  for (const [at, scene] of [...failed.entries()].reverse()) {
+  for (const [at, shardsNow] of [...failed.entries()].reverse()) {
     const last = survivors[at] as Survivors;
     const isProven = (batch: Batch, fate: Fate): boolean =>
       fate === 'unknown' && last.follow(batch, batch.keys.length - 1);
-    for await (const seen of sightings(scene.attempt, scene, journal, isProven)) {
+    for await (const seen of sightings(shardsNow.attempt, shardsNow, journal, isProven)) {
       const { batch, found } = seen;
       const sighting = { ...seen, isDropped: dropped.has(batch.slot) };
       const fates = judgeKeys(sighting, last);
@@ -83,11 +83,11 @@ export async function examine(
           ? undefined
           : useOfCopy(found[index] as Found, fate, sighting),
       );
-      const places = uses.some(Boolean) ? await useCopies(sighting, uses, scene) : [];
-      addKeys(sum, sighting, { fates, uses, places }, scene);
+      const places = uses.some(Boolean) ? await useCopies(sighting, uses, shardsNow) : [];
+      addKeys(sum, sighting, { fates, uses, places }, shardsNow);
     }
   }
-  for (const scene of scenes) await addCounts(sum, scene, journal);
+  for (const shardsNow of shardsOfAttempts) await addCounts(sum, shardsNow, journal);
   await addShortSlots(sum, failed, journal);
   return sum;
 }
@@ -96,11 +96,11 @@ export async function examine(
  * Marks the target's served, non-empty slots as in doubt if it may have loaded an old snapshot of them. That can also
  * bring back keys that were never sent.
  */
-async function addOldCopies(sum: KeyFates, scene: Scene, journal: Journal): Promise<void> {
-  const { attempt, masters } = scene;
-  if (!scene.mayHaveOldCopies(attempt)) return;
+async function addOldCopies(sum: KeyFates, shardsNow: PresentShards, journal: Journal): Promise<void> {
+  const { attempt, masters } = shardsNow;
+  if (!shardsNow.mayHaveOldCopies(attempt)) return;
   const served = [...journal.stateOf(attempt).slots].filter(
-    (slot) => scene.isServed(slot) && !scene.isAway(slot),
+    (slot) => shardsNow.isServed(slot) && !shardsNow.isAway(slot),
   );
   for (const slot of (await countKeysBySlot(masters.target, served)).keys()) {
     sum.add('unknown', slot, 0);
@@ -109,21 +109,21 @@ async function addOldCopies(sum: KeyFates, scene: Scene, journal: Journal): Prom
 }
 
 /** Finds the last keys that have survived the failure, across all attempts that went to the same target process. */
-async function survivorsOf(scene: Scene, journal: Journal): Promise<Survivors> {
-  const { runId } = scene.attempt.target;
-  const failure = `${runId} ${replicationIdOf(scene.shown.targetInfo)}`;
+async function survivorsOf(shardsNow: PresentShards, journal: Journal): Promise<Survivors> {
+  const { runId } = shardsNow.attempt.target;
+  const failure = `${runId} ${replicationIdOf(shardsNow.shown.targetInfo)}`;
   const byFailure = knownSurvivors.get(journal) ?? new Map<string, Survivors>();
   knownSurvivors.set(journal, byFailure);
   const known = byFailure.get(failure);
   if (known !== undefined) return known;
   const survivors = new Survivors();
   // If only a claim was lost, survivors prove nothing: that deletes whole slots, whenever their keys arrived.
-  const attempts = keepsAllWrites(scene.shown.change)
+  const attempts = keepsAllWrites(shardsNow.shown.change)
     ? []
-    : journal.attempts.filter(({ target }) => isSameRun(target, scene.attempt.target));
+    : journal.attempts.filter(({ target }) => isSameRun(target, shardsNow.attempt.target));
   for (const attempt of attempts)
-    for await (const sighting of sightings(attempt, scene, journal, (_, fate) => fate === 'lost'))
-      if (!scene.isAway(sighting.batch.slot)) survivors.add(sighting);
+    for await (const sighting of sightings(attempt, shardsNow, journal, (_, fate) => fate === 'lost'))
+      if (!shardsNow.isAway(sighting.batch.slot)) survivors.add(sighting);
   byFailure.set(failure, survivors);
   return survivors;
 }
@@ -132,11 +132,14 @@ async function survivorsOf(scene: Scene, journal: Journal): Promise<Survivors> {
  * Finds the slots whose keys a running target has deleted, as a master does when it loses a slot to a stale claim. One
  * unchanged key shows that it has not.
  */
-async function droppedSlots(scenes: readonly Scene[], journal: Journal): Promise<Set<number>> {
-  const running = scenes.filter(({ attempt, shown }) => isIntact(attempt.target, shown.targetInfo));
+async function droppedSlots(
+  shardsOfAttempts: readonly PresentShards[],
+  journal: Journal,
+): Promise<Set<number>> {
+  const running = shardsOfAttempts.filter(({ attempt, shown }) => isIntact(attempt.target, shown.targetInfo));
   const dropped = new Set(running.flatMap(({ attempt }) => [...journal.stateOf(attempt).unclaimed]));
-  for (const scene of running)
-    for await (const { batch, found } of sightings(scene.attempt, scene, journal, () => false))
+  for (const shardsNow of running)
+    for await (const { batch, found } of sightings(shardsNow.attempt, shardsNow, journal, () => false))
       if (found.includes('same') || batch.keys[0]?.copy === undefined) dropped.delete(batch.slot);
   return dropped;
 }
@@ -144,36 +147,38 @@ async function droppedSlots(scenes: readonly Scene[], journal: Journal): Promise
 /** Looks up the batches of the attempt that the readings do not show as kept. */
 async function* sightings(
   attempt: MoveAttempt,
-  scene: Scene,
+  shardsNow: PresentShards,
   journal: Journal,
   skips: (batch: Batch, fate: Fate) => boolean,
 ): AsyncGenerator<Sighting> {
   if (attempt.engine === 'atomic') return;
   const { position } = journal.stateOf(attempt);
   let [waiting, keys, bytes]: [{ batch: Batch; fate: Fate }[], number, number] = [[], 0, 0];
-  const maxBytes = Math.min(atOnce.bytes, scene.shown.maxReplyBytes);
-  const isReloaded = scene.masters.target.id === attempt.target.id;
-  const mayHaveOldCopies = scene.mayHaveOldCopies(attempt);
-  const mayBeRefilled = transfersOf(scene.shown.targetInfo ?? new Map()).received > 0;
+  const maxBytes = Math.min(atOnce.bytes, shardsNow.shown.maxReplyBytes);
+  const isReloaded = shardsNow.masters.target.id === attempt.target.id;
+  const mayHaveOldCopies = shardsNow.mayHaveOldCopies(attempt);
+  const mayBeRefilled = transfersOf(shardsNow.shown.targetInfo ?? new Map()).received > 0;
   const isWatched = journal.isWatched(attempt);
   // Without copies the keys are reported as lost, and the advice to restore them has the caveat.
   const mayHaveSavedEmpty =
     attempt.engine === 'durable' &&
-    scene.shown.change.is === 'restarted empty' &&
-    (scene.shown.maySave || !isWatched);
+    shardsNow.shown.change.is === 'restarted empty' &&
+    (shardsNow.shown.maySave || !isWatched);
   const lookUp = async (): Promise<Sighting[]> => {
-    const found = await Promise.all(waiting.map(({ batch }) => find(batch, scene, journal.seenOf(attempt))));
-    const activity = await scene.activity();
+    const found = await Promise.all(
+      waiting.map(({ batch }) => find(batch, shardsNow, journal.seenOf(attempt))),
+    );
+    const activity = await shardsNow.activity();
     return waiting.map(({ batch, fate }, index) => ({
       ...{ batch, fate, activity, isReloaded, mayHaveOldCopies, mayBeRefilled, found: found[index] ?? [] },
       ...{ isWatched, mayHaveSavedEmpty },
-      isServed: scene.isServed(batch.slot),
-      isOutOfHand: journal.isFinishedElsewhere(attempt) || scene.mayHaveLeft(batch),
+      isServed: shardsNow.isServed(batch.slot),
+      isOutOfHand: journal.isFinishedElsewhere(attempt) || shardsNow.mayHaveLeft(batch),
       isOfFailedRun: !isReloaded || isSameRun(attempt.target, batch.to),
     }));
   };
   for await (const batch of readBatches(attempt, journal.batchesOf(attempt))) {
-    const fate = fateOf(batch, attempt, scene, journal);
+    const fate = fateOf(batch, attempt, shardsNow, journal);
     if (fate === 'kept' || batch.position < position || batch.keys.length === 0 || skips(batch, fate))
       continue;
     const ownBytes = sumOf(batch.keys, ({ copy }) => (copy?.payload.length ?? 0) + bytesOfReply);
@@ -195,12 +200,12 @@ async function* sightings(
  */
 async function find(
   batch: Batch,
-  scene: Scene,
+  shardsNow: PresentShards,
   seen: LeftJournal['seen'] | undefined,
 ): Promise<readonly Found[]> {
-  const { targetInfo } = scene.shown;
+  const { targetInfo } = shardsNow.shown;
   const id = [runIdOf(targetInfo), replicationIdOf(targetInfo), batch.attemptId, batch.position].join();
-  const [now, before] = [await scene.find(batch), seen?.get(id)];
+  const [now, before] = [await shardsNow.find(batch), seen?.get(id)];
   if (before === undefined) seen?.set(id, now);
   return now.map((place, index) => {
     const first = before?.[index] ?? place;
@@ -215,14 +220,14 @@ async function find(
 function fateOf(
   batch: Pick<Batch, 'slot' | 'from' | 'to'>,
   attempt: MoveAttempt,
-  scene: Scene,
+  shardsNow: PresentShards,
   journal: Journal,
 ): Fate {
-  const { change, targetInfo } = scene.shown;
+  const { change, targetInfo } = shardsNow.shown;
   const restart = change.cut !== undefined ? journal.restartThatBegan(change.cut.replicationId) : undefined;
   const isBeyondRestart = restart?.cut !== undefined && fateOfWrites(batch, restart) === 'lost';
   const fate = isBeyondRestart ? 'lost' : fateOfWrites(batch, change);
-  if (fate === 'lost' && scene.isAway(batch.slot)) return 'unknown';
+  if (fate === 'lost' && shardsNow.isAway(batch.slot)) return 'unknown';
   // A master deletes the keys of a slot that it loses, and so can a replica that has missed the end of an atomic migration.
   const deletes = attempt.engine === 'atomic' || isIntact(attempt.target, targetInfo);
   return fate === 'kept' && deletes && journal.stateOf(attempt).unclaimed.has(batch.slot) ? 'unknown' : fate;
@@ -235,7 +240,12 @@ interface Judged {
   readonly places: readonly CopyPlace[];
 }
 
-function addKeys(sum: KeyFates, sighting: Sighting, { fates, uses, places }: Judged, scene: Scene): void {
+function addKeys(
+  sum: KeyFates,
+  sighting: Sighting,
+  { fates, uses, places }: Judged,
+  shardsNow: PresentShards,
+): void {
   const { batch, found, activity } = sighting;
   sum.checked.add('names');
   for (const [index, { name, copy }] of batch.keys.entries()) {
@@ -259,32 +269,32 @@ function addKeys(sum: KeyFates, sighting: Sighting, { fates, uses, places }: Jud
     copies.keys++;
     copies.isExact &&= found[index] === 'absent';
     copies.mayBeDeleted ||= use === 'set aside';
-    copies.oldestMs = Math.min(copies.oldestMs, batch.begunMs ?? scene.attempt.begunMs);
+    copies.oldestMs = Math.min(copies.oldestMs, batch.begunMs ?? shardsNow.attempt.begunMs);
   }
 }
 
-async function addCounts(sum: KeyFates, scene: Scene, journal: Journal): Promise<void> {
-  const { attempt } = scene;
+async function addCounts(sum: KeyFates, shardsNow: PresentShards, journal: Journal): Promise<void> {
+  const { attempt } = shardsNow;
   const at = (offset: number | undefined) =>
     offset === undefined ? undefined : { ...attempt.target, offset };
   const atRisk = journal
     .unnamedOf(attempt)
     // The source keeps all keys of an atomic migration until its end.
-    .filter(({ slot }) => attempt.engine !== 'atomic' || scene.stateOf(slot) !== 'stable')
+    .filter(({ slot }) => attempt.engine !== 'atomic' || shardsNow.stateOf(slot) !== 'stable')
     .map((entry) => ({
       entry,
       fate: fateOf(
         { slot: entry.slot, from: at(entry.fromOffset), to: at(entry.toOffset) },
         attempt,
-        scene,
+        shardsNow,
         journal,
       ),
     }))
     .filter(({ fate }) => fate !== 'kept');
   if (atRisk.length === 0) return;
   sum.checked.add('counts');
-  const counts = await scene.count(atRisk.map(({ entry }) => entry.slot));
-  const activity = await scene.activity();
+  const counts = await shardsNow.count(atRisk.map(({ entry }) => entry.slot));
+  const activity = await shardsNow.activity();
   if (activity.hasWrites) sum.isExact = false;
   for (const { entry, fate: ofReadings } of atRisk) {
     const found = (counts.get(entry.slot) ?? 0) + sum.missingIn(entry.slot);
@@ -296,15 +306,19 @@ async function addCounts(sum: KeyFates, scene: Scene, journal: Journal): Promise
 }
 
 /** Judges by their counts the slots of which the journal lacks batches. */
-async function addShortSlots(sum: KeyFates, failed: readonly Scene[], journal: Journal): Promise<void> {
-  for (const { scene, entries, isWhole } of await findShortSlots(failed, journal)) {
-    const { attempt } = scene;
+async function addShortSlots(
+  sum: KeyFates,
+  failed: readonly PresentShards[],
+  journal: Journal,
+): Promise<void> {
+  for (const { shardsNow, entries, isWhole } of await findShortSlots(failed, journal)) {
+    const { attempt } = shardsNow;
     const from = attempt.isContinued === true ? undefined : attempt.target;
-    const counts = await scene.count(entries.map(({ slot }) => slot));
-    const activity = await scene.activity();
+    const counts = await shardsNow.count(entries.map(({ slot }) => slot));
+    const activity = await shardsNow.activity();
     for (const entry of entries) {
       const found = (counts.get(entry.slot) ?? 0) + sum.missingIn(entry.slot);
-      const ofReadings = fateOf({ slot: entry.slot, from }, attempt, scene, journal);
+      const ofReadings = fateOf({ slot: entry.slot, from }, attempt, shardsNow, journal);
       const { fate, missing } = judgeCount(entry, ofReadings, found, activity);
       if (fate === 'kept' || (isWhole && missing === 0)) continue;
       sum.add(fate, entry.slot, missing);

@@ -69,7 +69,7 @@ export async function askChange(
 }
 
 /** The two shards of an attempt as they are after a failure, with methods to look up its keys there. */
-export class Scene {
+export class PresentShards {
   readonly attempt: MoveAttempt;
   readonly masters: Masters;
   readonly shown: Shown;
@@ -89,7 +89,7 @@ export class Scene {
   }
 
   /** Reads INFO and CLUSTER NODES of both masters. Throws a TribError if the target does not answer, unless it `isGone`. */
-  static async of(attempt: MoveAttempt, masters: Masters, context: Looking): Promise<Scene> {
+  static async of(attempt: MoveAttempt, masters: Masters, context: Looking): Promise<PresentShards> {
     const { source, target, isGone = false } = masters;
     const [sourceInfo, targetInfo, ofSource, ofTarget] = await Promise.all([
       askInfo(source),
@@ -110,11 +110,11 @@ export class Scene {
       maySave: settings?.get('save') !== '',
       maxReplyBytes: maxReplyBytes(settings),
     };
-    return new Scene(attempt, masters, shown, context);
+    return new PresentShards(attempt, masters, shown, context);
   }
 
   /**
-   * Throws an EndChanged if the target has restarted or failed over since the scene was read, because the lookups then
+   * Throws an EndChanged if the target has restarted or failed over since the shards were read, because the lookups then
    * prove nothing. Throws another TribError if it does not answer.
    */
   async refuseChanged(): Promise<void> {

@@ -8,18 +8,21 @@ import { countKeysBySlot } from '../../survey/slot-keys.ts';
 import { readBatches } from '../journal/batches.ts';
 import type { Journal } from '../journal/journal.ts';
 import { isHalfMoved } from '../protocol.ts';
-import type { Scene } from './present-shards.ts';
+import type { PresentShards } from './present-shards.ts';
 
 interface ShortSlots {
-  readonly scene: Scene;
+  readonly shardsNow: PresentShards;
   readonly entries: readonly Entry[];
   /** The file itself shows no damage. */
   readonly isWhole: boolean;
 }
 
-/** `scenes`: of failed attempts between the same two shards. Throws a TribError or a system error. */
-export async function findShortSlots(scenes: readonly Scene[], journal: Journal): Promise<ShortSlots[]> {
-  const recording = scenes.filter(({ attempt }) => attempt.engine !== 'atomic');
+/** `shardsOfAttempts`: of failed attempts between the same two shards. Throws a TribError or a system error. */
+export async function findShortSlots(
+  shardsOfAttempts: readonly PresentShards[],
+  journal: Journal,
+): Promise<ShortSlots[]> {
+  const recording = shardsOfAttempts.filter(({ attempt }) => attempt.engine !== 'atomic');
   const named = new Map<number, number>();
   for (const { attempt } of recording)
     for await (const { slot, keys } of readBatches(attempt, journal.batchesOf(attempt)))
@@ -27,26 +30,26 @@ export async function findShortSlots(scenes: readonly Scene[], journal: Journal)
   const lacking = ({ slot, keys }: Entry): number => keys - (named.get(slot) ?? 0);
 
   const found: ShortSlots[] = [];
-  for (const scene of recording) {
-    const { attempt, masters } = scene;
+  for (const shardsNow of recording) {
+    const { attempt, masters } = shardsNow;
     const isWhole = journal.hasAllBatches(attempt);
     const suspects = journal
       .namedOf(attempt)
-      .filter((entry) => lacking(entry) > 0 && !scene.isAway(entry.slot));
-    if (suspects.length === 0 || (isWhole && (await isExplained(scene, journal)))) continue;
+      .filter((entry) => lacking(entry) > 0 && !shardsNow.isAway(entry.slot));
+    if (suspects.length === 0 || (isWhole && (await isExplained(shardsNow, journal)))) continue;
     const open = suspects.flatMap(({ slot }) =>
-      attempt.isReturn === true || isHalfMoved(scene.stateOf(slot)) ? slot : [],
+      attempt.isReturn === true || isHalfMoved(shardsNow.stateOf(slot)) ? slot : [],
     );
     const unsent = await countKeysBySlot(masters.source, open);
     const entries = suspects.filter((entry) => lacking(entry) > (unsent.get(entry.slot) ?? 0));
-    if (entries.length > 0) found.push({ scene, entries, isWhole });
+    if (entries.length > 0) found.push({ shardsNow, entries, isWhole });
   }
   return found;
 }
 
 /** True if counted keys can be in no batch although the file is whole: they were removed, saved, or moved by others. */
-async function isExplained(scene: Scene, journal: Journal): Promise<boolean> {
-  const { attempt } = scene;
+async function isExplained(shardsNow: PresentShards, journal: Journal): Promise<boolean> {
+  const { attempt } = shardsNow;
   if (journal.isOwn(attempt) || journal.isFinishedElsewhere(attempt)) return true;
-  return journal.stateOf(attempt).hasDroppedBatches || (await scene.activity()).mayHaveRemovedOnSource;
+  return journal.stateOf(attempt).hasDroppedBatches || (await shardsNow.activity()).mayHaveRemovedOnSource;
 }

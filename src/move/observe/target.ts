@@ -22,7 +22,7 @@ import type { Ends } from '../ends.ts';
 import type { Masters } from '../journal/attempt.ts';
 import type { Journal } from '../journal/journal.ts';
 import { isTaken } from '../protocol.ts';
-import type { Scene } from './present-shards.ts';
+import type { PresentShards } from './present-shards.ts';
 
 const answering = { timeoutMs: 1000 };
 
@@ -64,10 +64,10 @@ export function mastersOf(attempt: MoveAttempt, topology: Topology, pool: Client
   const now = (stats: ServerStats, replicas: readonly NodeRef[]): NodeRef => {
     const node = nodeById(topology, stats.id);
     // A master that has just returned may not know yet that its replica has all its slots.
-    const isDeposed = node !== undefined && node.slotCount > 0 && !ownsSlots(node, topology);
+    const isDemoted = node !== undefined && node.slotCount > 0 && !ownsSlots(node, topology);
     const promoted = replicas
       .flatMap(({ id }) => nodeById(topology, id) ?? [])
-      .find((one) => isDeposed && isPromotedOver(one, node));
+      .find((one) => isDemoted && isPromotedOver(one, node));
     const { id, address, busPort } = masterNow(stats, topology, shards);
     const found = promoted ?? nodeById(topology, id);
     return found?.view === undefined ? { id, address, busPort } : refTo(found);
@@ -121,18 +121,18 @@ export async function failedAttempts(
  * describes the files with copies that were set aside. Throws a TribError.
  */
 export async function observeTarget(
-  scene: Scene,
+  shardsNow: PresentShards,
   fates: KeyFates,
   files: readonly Text[],
   context: MoveContext,
 ): Promise<OfTarget> {
-  const { attempt, masters, shown } = scene;
+  const { attempt, masters, shown } = shardsNow;
   const master = masters.step[masters.isGone === true ? 'source' : 'target'];
-  const oldCopies = await countOldCopies(fates, scene);
+  const oldCopies = await countOldCopies(fates, shardsNow);
   const failure = { attempt, change: shown.change, master, fates, oldCopies, files };
-  const mayReturn = lacksCopies(failure) && (await mayReturnWithKeys(scene, context));
+  const mayReturn = lacksCopies(failure) && (await mayReturnWithKeys(shardsNow, context));
   const holder =
-    lacksCopies(failure) && !mayReturn ? await promotedHolderOf(fates, scene, context) : undefined;
+    lacksCopies(failure) && !mayReturn ? await promotedHolderOf(fates, shardsNow, context) : undefined;
   return { of: 'target', ...failure, mayReturnWithKeys: mayReturn, holder };
 }
 
@@ -145,7 +145,7 @@ export function isCutOff({ target }: MoveAttempt, { learned }: MoveContext): boo
   return learned.cutOff.has(target.replicationId);
 }
 
-async function mayReturnWithKeys({ attempt, shown }: Scene, context: MoveContext): Promise<boolean> {
+async function mayReturnWithKeys({ attempt, shown }: PresentShards, context: MoveContext): Promise<boolean> {
   if (!context.journal.isOwn(attempt) || attempt.engine === 'atomic') return false;
   if (!isCutOff(attempt, context)) {
     const { views, targetInfo = new Map() } = shown;
@@ -166,7 +166,7 @@ async function mayReturnWithKeys({ attempt, shown }: Scene, context: MoveContext
 
 async function promotedHolderOf(
   fates: KeyFates,
-  { attempt, masters, shown }: Scene,
+  { attempt, masters, shown }: PresentShards,
   { pool }: MoveContext,
 ): Promise<NodeRef | undefined> {
   const promoted = attempt.targetReplicas.filter(
@@ -185,7 +185,7 @@ async function promotedHolderOf(
 /** Counts the keys that a restarted source has loaded in the affected slots that it no longer owns. */
 async function countOldCopies(
   { slots }: KeyFates,
-  { attempt, masters, shown, stateOf }: Scene,
+  { attempt, masters, shown, stateOf }: PresentShards,
 ): Promise<number> {
   if (!hasRestarted(attempt.source, shown.sourceInfo)) return 0;
 

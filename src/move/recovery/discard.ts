@@ -12,7 +12,7 @@ import { readBatches } from '../journal/batches.ts';
 import type { JournalFolder, LeftJournal } from '../journal/folder.ts';
 import { readJournal } from '../journal/left.ts';
 import { examine } from '../observe/examine.ts';
-import { Scene } from '../observe/present-shards.ts';
+import { PresentShards } from '../observe/present-shards.ts';
 import { byShards, failedAttempts, mastersOf } from '../observe/target.ts';
 import { Restorer } from './put-back.ts';
 import { SetAside } from './set-aside.ts';
@@ -34,10 +34,12 @@ export async function discardJournal(
     for (const attempts of byShards(failed)) {
       const masters = mastersOf(attempts[0], topology, context.pool);
       if (masters === undefined) return false;
-      const scenes = await Promise.all(attempts.map((attempt) => Scene.of(attempt, masters, context)));
-      const restorer = new Restorer(scenes[0] as Scene, { ...context, journal });
+      const shardsOfAttempts = await Promise.all(
+        attempts.map((attempt) => PresentShards.of(attempt, masters, context)),
+      );
+      const restorer = new Restorer(shardsOfAttempts[0] as PresentShards, { ...context, journal });
       restorers.push(restorer);
-      await examine(scenes, journal, restorer.useCopies);
+      await examine(shardsOfAttempts, journal, restorer.useCopies);
     }
     for (const restorer of restorers) restorer.end();
     return true;

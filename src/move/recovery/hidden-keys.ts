@@ -9,7 +9,7 @@ import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
 import { keepsAllWrites } from '../../protocol/text/history.ts';
 import { countKeysBySlot } from '../../survey/slot-keys.ts';
 import type { MoveContext } from '../context.ts';
-import type { Running } from '../ends.ts';
+import type { RunningEnds } from '../ends.ts';
 import { askChange } from '../observe/present-shards.ts';
 
 /**
@@ -34,7 +34,7 @@ export function hiddenKeysWarning(owner: Address, slots: readonly number[]): Tri
 
 /** Warns if the source may have lost its latest writes. It then has the moved keys of open slots again, and serves them. */
 export async function warnOfOldCopies(
-  { source, sourceInfo }: Pick<Running, 'source' | 'sourceInfo'>,
+  { source, sourceInfo }: Pick<RunningEnds, 'source' | 'sourceInfo'>,
   open: readonly number[],
   context: MoveContext,
 ): Promise<void> {

@@ -1,7 +1,7 @@
 /** Finds the failures that a journal cannot judge, because it ends before their target got its slots. Pure. */
 
 import { nodeById, type Topology } from '../../cluster/model/topology.ts';
-import { attemptsIn, damageIn, inventoriesIn } from '../../losses/evidence/records.ts';
+import { attemptsIn, inventoriesIn, lossReportsIn } from '../../losses/evidence/records.ts';
 import type { FailureVerdict } from '../../losses/judge/verdict.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import { isSameRun } from '../../protocol/text/history.ts';
@@ -12,7 +12,7 @@ import { slotsOf } from '../journal/left.ts';
 export function doubtsOfIncomplete(journals: readonly LeftJournal[], topology: Topology): FailureVerdict[] {
   if (journals.every(({ records }) => records.every(({ type }) => type !== 'incomplete'))) return [];
   const records = journals.flatMap((left) => left.records);
-  const covered = SlotSet.fromRanges(damageIn(records).flatMap(({ slots }) => slots));
+  const covered = SlotSet.fromRanges(lossReportsIn(records).flatMap(({ slots }) => slots));
   for (const left of journals) covered.addAll(slotsOf(left));
   const inventories = inventoriesIn(records);
   return inventories.flatMap((before): FailureVerdict | [] => {

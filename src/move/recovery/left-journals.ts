@@ -11,10 +11,10 @@ import { ifSystemError, unlessSystemError } from '../../core/expected-errors.ts'
 import type { TribEvent } from '../../events/events.ts';
 import {
   attemptsIn,
-  damageIn,
   handOversIn,
   inventoriesIn,
   type Leftover,
+  lossReportsIn,
   type MoveAttempt,
   type ServerStats,
 } from '../../losses/evidence/records.ts';
@@ -32,7 +32,7 @@ import type { Journal } from '../journal/journal.ts';
 import { isEndedByAnother, isOfPlan, readJournal, slotsOf } from '../journal/left.ts';
 import { blockedByUnfinished, folderOf, leftJournals, unfinishedMove } from '../journal/open.ts';
 import { examine } from '../observe/examine.ts';
-import { Scene } from '../observe/present-shards.ts';
+import { PresentShards } from '../observe/present-shards.ts';
 import { byShards, failedAttempts, mastersOf } from '../observe/target.ts';
 import { discardJournal } from './discard.ts';
 import { doubtsOfIncomplete } from './incomplete.ts';
@@ -178,7 +178,7 @@ export async function* refuseBesideUnfinished(
   const { lostKeys, missingKeys, copiedKeys } = await recoverySteps(atStake, plan, topology, context);
   // Add the losses of earlier verdicts. The journal has continued from the remaining keys, so they are not found again.
   const judged = sumOf(
-    atStake.flatMap(({ records }) => damageIn(records)),
+    atStake.flatMap(({ records }) => lossReportsIn(records)),
     ({ keys }) => keys,
   );
   if ((isRepeated ? lostKeys : missingKeys + judged) > 0)
@@ -267,12 +267,12 @@ export async function recoverySteps(
       doubtful.push(...slotsIn(attempts));
       continue;
     }
-    const scenes = await Promise.all(
-      attempts.map((attempt) => Scene.of(attempt, masters, { ...context, isPreview: true })),
+    const shardsOfAttempts = await Promise.all(
+      attempts.map((attempt) => PresentShards.of(attempt, masters, { ...context, isPreview: true })),
     );
     const bytes = sumOf(attempts, (attempt) => unlessSystemError(() => journal.batchesOf(attempt).size) ?? 0);
     const foreseen = foreseeCopies(folder.freeBytes() > bytes);
-    const fates = await examine(scenes, journal, foreseen).catch(journal.unreadable);
+    const fates = await examine(shardsOfAttempts, journal, foreseen).catch(journal.unreadable);
     doubtful.push(...fates.slots.ranges());
     keys.lostKeys += fates.of('lost')?.missing ?? 0;
     keys.missingKeys += fates.missing;

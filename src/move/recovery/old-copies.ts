@@ -5,7 +5,7 @@ import type { NodeClient } from '../../client/node-client.ts';
 import type { ClientPool } from '../../client/pool.ts';
 import { nodeById, type Topology } from '../../cluster/model/topology.ts';
 import { migrationsIn } from '../../cluster/slots/migrations.ts';
-import type { Outcome } from '../../context/context.ts';
+import type { StepOutcome } from '../../context/context.ts';
 import { advice, joinText, say } from '../../core/advice.ts';
 import { sumOf } from '../../core/collections.ts';
 import { counted } from '../../core/counted.ts';
@@ -83,7 +83,7 @@ export async function findOldCopies(
   topology: Topology,
   pool: ClientPool,
 ): Promise<DeleteOldCopies[]> {
-  const doubtful = [...journal.reported, ...journal.damage, ...(migrationsIn(topology) ?? [])];
+  const doubtful = [...journal.reported, ...journal.lossReports, ...(migrationsIn(topology) ?? [])];
   const free = SlotSet.fromRanges([...spared, ...doubtful.flatMap(({ slots }) => slots)]).complement();
   const steps: DeleteOldCopies[] = [];
   for (const attempts of byShards(journal.allAttempts)) {
@@ -142,7 +142,7 @@ export function oldCopiesLeft(steps: readonly DeleteOldCopies[], isRefusal = fal
  * Deletes the old copies. Those of keys that the owner lacks go to an RDB file first, because no server can prove that
  * a client has deleted them. Throws a TribError.
  */
-export async function deleteOldCopies(step: DeleteOldCopies, context: MoveContext): Promise<Outcome> {
+export async function deleteOldCopies(step: DeleteOldCopies, context: MoveContext): Promise<StepOutcome> {
   const { journal, random, emit } = context;
   const aside = new SetAside((journal.folder as JournalFolder).pathOfSetAside(random.hex(8)));
   try {
@@ -181,7 +181,7 @@ async function setLackingAside(
   }
 }
 
-async function deleteAll(step: DeleteOldCopies, aside: SetAside, context: MoveContext): Promise<Outcome> {
+async function deleteAll(step: DeleteOldCopies, aside: SetAside, context: MoveContext): Promise<StepOutcome> {
   const { pool, clock, joinTimeoutMs, emit } = context;
   const [holder, owner] = [pool.at(step.node), pool.at(step.owner)];
   const stillSettled = async (slots: Iterable<number>): Promise<number[]> => {

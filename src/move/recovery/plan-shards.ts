@@ -22,7 +22,7 @@ import { rangesOf, SlotSet } from '../../protocol/slots/slot-set.ts';
  * Plans the repairs that a move needs: promotes replicas of orphaned targets, merges split shards, and closes slots on
  * former sources.
  */
-export function mendingSteps(plan: Plan, topology: Topology): Step[] {
+export function shardRepairSteps(plan: Plan, topology: Topology): Step[] {
   const isTarget = (node: ClusterNode): boolean => slotsFor(node, plan).size > 0;
   return [
     ...orphanedTargets(topology, isTarget).map(promotionStep),

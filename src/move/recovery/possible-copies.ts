@@ -83,13 +83,13 @@ async function askArrivals(client: NodeClient): Promise<number> {
 
 /** True if the attempt has begun with this process of the holder, so that its keys of those slots are from that move. */
 function isWatched({ own, info }: Master, attempt: MoveAttempt): boolean {
-  const witnesses =
+  const recordedNodes =
     attempt.isReturn === true
       ? [attempt.source]
       : attempt.isContinued === true
         ? []
         : [attempt.target, ...attempt.targetReplicas];
-  return witnesses.some((node) => node.id === own.id && isSameRun(node, info));
+  return recordedNodes.some((node) => node.id === own.id && isSameRun(node, info));
 }
 
 /**

@@ -11,7 +11,7 @@ import type { NodeClient } from '../../client/node-client.ts';
 import { peerOfLine } from '../../client/peer.ts';
 import { secondsMissed } from '../../cluster/outages/copy-age.ts';
 import type { AddedSteps } from '../../context/added-steps.ts';
-import type { Outcome } from '../../context/context.ts';
+import type { StepOutcome } from '../../context/context.ts';
 import type { Watch } from '../../context/observer.ts';
 import { advice, say } from '../../core/advice.ts';
 import { minBy } from '../../core/collections.ts';
@@ -65,7 +65,7 @@ interface Watched {
   seenMs: number;
   /** It loads its data, or the cluster is about to mark it as failed. Then an election may follow. */
   isUndecided?: boolean;
-  isDeposed?: boolean;
+  isDemoted?: boolean;
   /** How many vote requests each replica had sent when the master stopped answering. */
   readonly voteRequests: Map<string, number>;
   /** When to ask why no replica is elected. */
@@ -117,14 +117,14 @@ export class Promotions {
    * Waits until it is decided whether a replica replaces a master that has restarted as `runId`. Resolves with true if
    * one has.
    */
-  async deposes(master: NodeRef, runId: string): Promise<boolean> {
+  async demotes(master: NodeRef, runId: string): Promise<boolean> {
     const earlier = [...this.#watched.values()].filter(
       (watched) => watched.shard.master.id === master.id && !isSameRun(watched, { runId }),
     );
     // Poll twice: a poll that is under way may have begun before the master was back.
     await Promise.all(earlier.map(({ watch }) => watch.look()));
     await Promise.all(earlier.map((watched) => this.#untilDecided(watched)));
-    return earlier.some(({ isDeposed }) => isDeposed);
+    return earlier.some(({ isDemoted }) => isDemoted);
   }
 
   /** Resolves when the elections that are due have ended. */
@@ -213,7 +213,7 @@ export class Promotions {
   }
 
   /**
-   * True if all candidates have requested votes in vain, and are refused for an outdated epoch. Replicas that do not
+   * True if all candidates have requested votes without success, and are refused for an outdated epoch. Replicas that do not
    * answer are ignored: they would have been elected by now if they could.
    */
   async #isDeadlocked(watched: Watched, followers: readonly Follower[]): Promise<boolean> {
@@ -294,7 +294,7 @@ export class Promotions {
     // TAKEOVER needs no votes. It is safe for a master without slots, because no slot changes its owner.
     const way = slots.length === 0 || reason === 'refused votes' ? 'takeover' : 'force';
     const step: Failover = { kind: 'failover', master, replica, way };
-    let finish: ((outcome: Outcome) => void) | undefined;
+    let finish: ((outcome: StepOutcome) => void) | undefined;
     const onBegun = (): void => {
       emit(note(`${event} Promoting ${name} to save its keys.`));
       finish = this.#steps.start(step);
@@ -308,7 +308,7 @@ export class Promotions {
     const own = ownLineOf(lines);
     if (own === undefined) return finish && emit(warning(`trib has not seen ${name} become a master.`));
     finish?.('done');
-    watched.isDeposed = true;
+    watched.isDemoted = true;
     if (seen?.slots.length === 0) this.strays.push(master);
     // Give the new master the moved slots whose claim it had missed. The old one would keep them, and split the shard.
     const voters = lines.filter(({ slots }) => slots.length > 0).map((line) => pool.at(peerOfLine(line)));

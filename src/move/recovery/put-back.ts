@@ -13,7 +13,7 @@ import { isBusyKeyError } from '../../protocol/text/server-replies.ts';
 import type { MoveContext } from '../context.ts';
 import type { KeyCopy } from '../journal/batch-records.ts';
 import type { CopyPlace, UseCopies } from '../observe/examine.ts';
-import type { Scene } from '../observe/present-shards.ts';
+import type { PresentShards } from '../observe/present-shards.ts';
 import { refuseAny } from '../slot-commands.ts';
 import { SetAside } from './set-aside.ts';
 
@@ -30,7 +30,7 @@ export function foreseeCopies(hasRoom: boolean): UseCopies {
 }
 
 export class Restorer {
-  readonly #scene: Scene;
+  readonly #shardsNow: PresentShards;
   readonly #context: Restoring;
   #restored = 0;
   readonly #restoredSlots = new SlotSet();
@@ -38,20 +38,21 @@ export class Restorer {
   /** The attempts with a key that was neither kept nor put back. */
   readonly #unsettledIds = new Set<string>();
 
-  /** `scene`: that of one of the attempts whose copies it uses. */
-  constructor(scene: Scene, context: Restoring) {
-    this.#scene = scene;
+  /** `shardsNow`: that of one of the attempts whose copies it uses. */
+  constructor(shardsNow: PresentShards, context: Restoring) {
+    this.#shardsNow = shardsNow;
     this.#context = context;
   }
 
   /** Throws a TribError, or a system error if a copy that must not be put back cannot be written. */
-  readonly useCopies: UseCopies = async ({ batch, found }, uses, scene) => {
+  readonly useCopies: UseCopies = async ({ batch, found }, uses, shardsNow) => {
     const { journal } = this.#context;
     const places: CopyPlace[] = [];
     const withUse = (...wanted: CopyUse[]): number[] =>
       uses.flatMap((use, index) => (use !== undefined && wanted.includes(use) ? index : []));
     const setAside = (indexes: readonly number[], kind: Kind): boolean => {
-      const mustSucceed = kind === 'absent' && uses.includes('withhold') && journal.isOnDisk(scene.attempt);
+      const mustSucceed =
+        kind === 'absent' && uses.includes('withhold') && journal.isOnDisk(shardsNow.attempt);
       const isWritten = indexes.length === 0 || this.#write(batch, indexes, kind, mustSucceed);
       if (isWritten) for (const index of indexes) places[index] = 'file';
       return isWritten;
@@ -59,11 +60,11 @@ export class Restorer {
     const hasFile = setAside(withUse('set aside', 'withhold'), 'absent');
     const waiting = hasFile ? withUse('put back') : withUse('put back', 'set aside');
     for (const index of waiting) places[index] = 'journal';
-    const mayPutBack = journal.mayPutBack(batch.attemptId) && scene.holderOf(batch.slot) !== undefined;
+    const mayPutBack = journal.mayPutBack(batch.attemptId) && shardsNow.holderOf(batch.slot) !== undefined;
     const absent = mayPutBack ? waiting.filter((at) => found[at] === 'absent') : [];
-    const existing = await this.#putBack(batch, absent, scene);
+    const existing = await this.#putBack(batch, absent, shardsNow);
     for (const index of absent) places[index] = existing.includes(index) ? undefined : 'target';
-    if (!journal.isFinishedElsewhere(scene.attempt))
+    if (!journal.isFinishedElsewhere(shardsNow.attempt))
       setAside([...withUse('compare'), ...existing], 'present');
     // A later run skips the batches up to a recorded one, so none of them may still need a verdict.
     if (places.some((place) => place !== 'target')) this.#unsettledIds.add(batch.attemptId);
@@ -80,7 +81,7 @@ export class Restorer {
   /** Syncs the files, and reports what was and was not put back. Throws system errors. */
   end(): void {
     const { emit } = this.#context;
-    const { step, isGone } = this.#scene.masters;
+    const { step, isGone } = this.#shardsNow.masters;
     if (this.#restored > 0) {
       const lacking = isGone === true ? 'the cluster' : nameOfRef(step.target);
       const cause = `The keys that trib has put back in ${nameSlots(this.#restoredSlots)} are as they were shortly before they moved, so later writes to them are lost.`;
@@ -93,7 +94,7 @@ export class Restorer {
 
   /** Says where the keys are that were not put back, and what to do with them. */
   describeFiles(): Text[] {
-    const { attempt, masters } = this.#scene;
+    const { attempt, masters } = this.#shardsNow;
     const master = nameOfRef(masters.step[masters.isGone === true ? 'source' : 'target']);
     return Array.from(this.#files, ([kind, { count, path }]) =>
       kind === 'present'
@@ -103,15 +104,15 @@ export class Restorer {
   }
 
   /** Returns the indexes of the keys that a client has created meanwhile. */
-  async #putBack(batch: Batch, indexes: readonly number[], scene: Scene): Promise<number[]> {
-    const holder = scene.holderOf(batch.slot)?.in(batch.database);
+  async #putBack(batch: Batch, indexes: readonly number[], shardsNow: PresentShards): Promise<number[]> {
+    const holder = shardsNow.holderOf(batch.slot)?.in(batch.database);
     if (holder === undefined || indexes.length === 0) return [];
     const nowMs = this.#context.clock.nowMs();
     const commands = copiesAt(batch, indexes).map(({ name, copy }) => {
       const ttl = copy.expireAtMs && Math.max(1, Math.round(copy.expireAtMs - nowMs));
       return ['RESTORE-ASKING', name, ttl, copy.payload];
     });
-    const replies = await scene.send(holder, commands);
+    const replies = await shardsNow.send(holder, commands);
     const isTaken = replies.map((reply) => reply instanceof ReplyError && isBusyKeyError(reply.message));
     refuseAny(
       holder,

@@ -1,4 +1,4 @@
-/** Takes up slots that an earlier attempt has left between two states: makes their keys reachable, and finds out what was lost. */
+/** Resumes slots that an earlier attempt has left between two states: makes their keys reachable, and finds out what was lost. */
 
 import { peerOfLine } from '../../client/peer.ts';
 import { isFailing } from '../../cluster/model/merge.ts';
@@ -24,7 +24,7 @@ import { EndChanged, type Ends } from '../ends.ts';
 import { outrankFormerTarget, raiseOtherTargets } from '../epochs.ts';
 import { failedIn } from '../observe/target.ts';
 import { isHalfMoved, isTaken, type SlotState, setSlots, type Views } from '../protocol.ts';
-import { endVainHandOver } from '../releases/failed-hand-over.ts';
+import { endFailedHandOver } from '../releases/failed-hand-over.ts';
 import { sendAll } from '../slot-commands.ts';
 import { MoveStopped } from '../stop.ts';
 import { disconnectFormerSources, warnOfHungSources } from './former-source.ts';
@@ -165,7 +165,7 @@ async function closedWithKeys(
 async function outrank(ends: Ends, views: Views, context: MoveContext): Promise<void> {
   const { step, source } = ends;
   await context.turn?.take('exclusive');
-  if (!(await endVainHandOver(source, [step.target.id]))) {
+  if (!(await endFailedHandOver(source, [step.target.id]))) {
     await untilNoneHandsOver(source, context.clock);
     throw new EndChanged(`${nameOfRef(step.source)} has ended a hand-over.`);
   }

@@ -25,7 +25,7 @@ import { examine } from '../observe/examine.ts';
 import { observeMaster } from '../observe/master.ts';
 import { observeMigration } from '../observe/migration.ts';
 import { observeOwners } from '../observe/owners.ts';
-import { Scene } from '../observe/present-shards.ts';
+import { PresentShards } from '../observe/present-shards.ts';
 import {
   byShards,
   failedAttempts,
@@ -42,7 +42,7 @@ import { Restorer } from './put-back.ts';
 const answering = { timeoutMs: 1000 };
 
 export function recordVerdicts(journal: Journal, verdicts: readonly FailureVerdict[]): void {
-  for (const verdict of verdicts) journal.recordDamage(inWords(verdict));
+  for (const verdict of verdicts) journal.recordLossReport(inWords(verdict));
 }
 
 /** False for the states in which servers hide or refuse a slot's keys. Such attempts are judged once the move continues. */
@@ -120,22 +120,29 @@ function reviewTarget(
   return journal.reviewInTurn(async () => {
     // Another step may have judged them meanwhile.
     const attempts = given.filter((attempt) => isOpen(attempt, context));
-    const scenes = (await Promise.all(attempts.map((attempt) => Scene.of(attempt, masters, context)))).filter(
-      ({ attempt, stateOf }) => [...journal.stateOf(attempt).slots].every((slot) => isReady(stateOf(slot))),
+    const shardsOfAttempts = (
+      await Promise.all(attempts.map((attempt) => PresentShards.of(attempt, masters, context)))
+    ).filter(({ attempt, stateOf }) =>
+      [...journal.stateOf(attempt).slots].every((slot) => isReady(stateOf(slot))),
     );
-    const scene = scenes.find(({ shown }) => !keepsAllWrites(shown.change)) ?? scenes[0];
-    if (scene === undefined) return;
+    const shardsNow =
+      shardsOfAttempts.find(({ shown }) => !keepsAllWrites(shown.change)) ?? shardsOfAttempts[0];
+    if (shardsNow === undefined) return;
     // A master that has just restarted may be about to give way to a replica that has the keys.
-    const runId = runIdOf(scene.shown.targetInfo);
-    if (runId !== undefined && (await failovers.deposes(masters.step.target, runId)))
+    const runId = runIdOf(shardsNow.shown.targetInfo);
+    if (runId !== undefined && (await failovers.demotes(masters.step.target, runId)))
       throw new EndChanged(`${nameOfRef(masters.step.target)} has failed over.`);
 
     // The copies can take gigabytes, so each batch is put back as it is looked up.
-    const restorer = new Restorer(scene, context);
-    const fates = await examine(scenes, journal, restorer.useCopies)
+    const restorer = new Restorer(shardsNow, context);
+    const fates = await examine(shardsOfAttempts, journal, restorer.useCopies)
       .then(async (found) => {
-        await scene.refuseChanged();
-        const isClean = looksLikeCleanRestart({ ...scene.shown, attempt: scene.attempt, fates: found });
+        await shardsNow.refuseChanged();
+        const isClean = looksLikeCleanRestart({
+          ...shardsNow.shown,
+          attempt: shardsNow.attempt,
+          fates: found,
+        });
         if (isClean || found.copies.keys > 0) restorer.dropFiles();
         return found;
       })
@@ -146,19 +153,19 @@ function reviewTarget(
       })
       .finally(() => restorer.end())
       .catch(journal.unreadable);
-    const incomplete = scenes.filter(({ attempt }) => fates.incompleteIds.has(attempt.id));
+    const incomplete = shardsOfAttempts.filter(({ attempt }) => fates.incompleteIds.has(attempt.id));
     const files = [
       ...restorer.describeFiles(),
       ...incomplete.map(({ attempt }) => keepIncomplete(attempt, journal)),
     ];
-    const seen = await observeTarget(scene, fates, files, context);
+    const seen = await observeTarget(shardsNow, fates, files, context);
     if (lacksCopies(seen) && plan.steps.length > 0)
-      emit(warning(copyFilesNow(scene.attempt, isCutOff(scene.attempt, context))));
+      emit(warning(copyFilesNow(shardsNow.attempt, isCutOff(shardsNow.attempt, context))));
 
     const { verdicts, next } = assess(journal, seen);
-    if (next === 'leave to resume') return leaveToResume(journal, scenes, verdicts);
+    if (next === 'leave to resume') return leaveToResume(journal, shardsOfAttempts, verdicts);
     recordVerdicts(journal, verdicts);
-    for (const one of scenes) await continueAttempt(one, context);
+    for (const one of shardsOfAttempts) await continueAttempt(one, context);
   });
 }
 
@@ -174,20 +181,20 @@ function leaveToResume(
   failed: readonly { readonly attempt: MoveAttempt }[],
   verdicts: readonly FailureVerdict[],
 ): void {
-  const damage = verdicts.map(inWords);
-  for (const { attempt } of failed) journal.leaveToResume(attempt, damage);
+  const lossReports = verdicts.map(inWords);
+  for (const { attempt } of failed) journal.leaveToResume(attempt, lossReports);
 }
 
 /**
  * Records a judged attempt anew, with the present master as its target and the keys that are left. That master can fail
  * too before it has saved, and is then judged from this point. Ends the attempt if the target's shard is gone.
  */
-async function continueAttempt(scene: Scene, context: MoveContext): Promise<void> {
+async function continueAttempt(shardsNow: PresentShards, context: MoveContext): Promise<void> {
   const { journal } = context;
-  const { attempt, masters } = scene;
+  const { attempt, masters } = shardsNow;
   if (masters.isGone === true) return journal.end(attempt);
-  const entries = journal.unnamedOf(attempt).filter(({ slot }) => !scene.isAway(slot));
-  const counts = await scene.count(entries.map(({ slot }) => slot));
+  const entries = journal.unnamedOf(attempt).filter(({ slot }) => !shardsNow.isAway(slot));
+  const counts = await shardsNow.count(entries.map(({ slot }) => slot));
   const { target, targetReplicas } = await beginAttempt(masters, attempt.engine, context);
   // Leave the counters of an inherited attempt unknown: the former master may have sent keys while no run was watching.
   const transfers = journal.isOwn(attempt) ? target.transfers : undefined;
@@ -196,7 +203,7 @@ async function continueAttempt(scene: Scene, context: MoveContext): Promise<void
   const renewed = journal
     .unnamedOf(attempt)
     .map(({ slot, keys }) =>
-      scene.isAway(slot)
+      shardsNow.isAway(slot)
         ? { slot, keys }
         : { slot, keys: Math.min(keys, counts.get(slot) ?? 0), fromOffset: 0, toOffset: target.offset },
     );
@@ -243,7 +250,7 @@ export async function reviewMaster(
   const before = journal.inventories.find((inventory) => inventory.id === id);
   if (before === undefined || info === undefined || !hasRestarted(before, info)) return;
   const renewed = { ...before, ...readingOf(info) };
-  if (journal.isUnsaved(id) && info.get('role') !== 'slave') await failovers.deposes(before, renewed.runId);
+  if (journal.isUnsaved(id) && info.get('role') !== 'slave') await failovers.demotes(before, renewed.runId);
   const seen = await observeMaster(before, info, context);
   // Another step may have examined it meanwhile.
   if (seen === undefined || !journal.inventories.includes(before)) return;

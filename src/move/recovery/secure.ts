@@ -3,7 +3,7 @@
 import { ConnectionLost, ifFailed } from '../../client/command.ts';
 import { peerOfLine } from '../../client/peer.ts';
 import { redisCli } from '../../cluster/remedies/remedy.ts';
-import { type Outcome, uninterruptible } from '../../context/context.ts';
+import { type StepOutcome, uninterruptible } from '../../context/context.ts';
 import { advice, say, sentences } from '../../core/advice.ts';
 import { within } from '../../core/clock.ts';
 import { filterAsync } from '../../core/collections.ts';
@@ -42,7 +42,7 @@ const replicasWithinMs = 200;
  * Runs a `put-back` step: allows restoring the lost keys of its attempts, and restores those of finished ones now. The
  * others follow when their move continues, right before the source redirects clients. Throws a TribError.
  */
-export async function putBack(step: PutBack, context: MoveContext): Promise<Outcome> {
+export async function putBack(step: PutBack, context: MoveContext): Promise<StepOutcome> {
   // Allow this for all put-back steps of the plan. The review judges all failed targets at once, and would otherwise
   // leave those of the later steps to another run.
   for (const { legIds } of [step, ...stepsOf(context.plan.steps, 'put-back')])
@@ -53,7 +53,7 @@ export async function putBack(step: PutBack, context: MoveContext): Promise<Outc
 
 /**
  * Judges all failures so far, has the targets save, and ends the attempts that are settled. `erasesFiles`: the plan is
- * about to empty a node and its replicas, whose files may be the last copy, so any damage stops it. Throws a TribError.
+ * about to empty a node and its replicas, whose files may be the last copy, so any loss or doubt stops it. Throws a TribError.
  */
 export async function secureMoves(context: MoveContext, erasesFiles: boolean): Promise<void> {
   const { journal } = context;
@@ -78,7 +78,7 @@ export async function secureMoves(context: MoveContext, erasesFiles: boolean): P
   // keys.
   if (oldCopies.length > 0) await recordTransfers(journal, context.pool);
   else for (const attempt of settled) journal.end(attempt);
-  if (erasesFiles && journal.damage.length > 0)
+  if (erasesFiles && journal.lossReports.length > 0)
     throw new TribError(
       'failed',
       'No further node is removed or reset, because its files may have keys that are missing now.',

@@ -79,8 +79,8 @@ export class UnsavedMasters {
     const own = all.filter((one) => isResumed(one, this.#plan, this.#resumed));
     this.hasEarlier = all.length > 0;
     const reported = own.flatMap((one) => one.reported);
-    for (const damage of reported) journal.recordDamage(damage);
-    if (reported.length > 0) journal.markDamageReported();
+    for (const report of reported) journal.recordLossReport(report);
+    if (reported.length > 0) journal.markLossesReported();
     for (const one of all) {
       const lack = await askLack(one, topology, this.#context.pool);
       if (lack !== undefined && own.includes(one)) yield* this.#report(one, lack, topology);
@@ -123,9 +123,9 @@ export class UnsavedMasters {
     this.#folder?.remove(Array.from(this.#known.values(), ({ inventory }) => inventory));
   }
 
-  /** Updates the records for the next run. `isReported`: the operator is told of the damage. */
+  /** Updates the records for the next run. `isReported`: the operator is told of the losses. */
   leave({ isReported }: { isReported: boolean }): void {
-    const told = [...this.#journal.reported, ...this.#journal.damage];
+    const told = [...this.#journal.reported, ...this.#journal.lossReports];
     // Without a journal, keep the verdict in these records, so that the run that finishes the plan can repeat it.
     const harmed = this.#journal.allAttempts.length === 0 && isReported && told.length > 0;
     for (const id of harmed ? this.#journal.restartedIds : []) this.#journal.markUnsaved(id);

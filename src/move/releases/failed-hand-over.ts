@@ -20,15 +20,21 @@ import { findServed } from '../observe/migration.ts';
 const sourceWithinMs = 200;
 
 /** `promotedIds`: the nodes that may have replaced the target. False if the source is still handing over. Throws a TribError. */
-export async function endVainHandOver(source: NodeClient, promotedIds: readonly string[]): Promise<boolean> {
+export async function endFailedHandOver(
+  source: NodeClient,
+  promotedIds: readonly string[],
+): Promise<boolean> {
   // The successor has announced all its slots with its promotion. If these were among them, the export has ended.
   const lines = await fetchNodes(source);
   const running = await runningExports(source);
   if (!running.some(isHandingOver)) return true;
-  const isInVain = ({ targetId }: SlotMigration): boolean =>
+  const hasFailedHandOver = ({ targetId }: SlotMigration): boolean =>
     lines.some((line) => line.id === targetId && isFailing(line) && line.slots.length === 0);
   // Valkey can only cancel all exports.
-  if (!running.every(isInVain) || !lines.some((line) => promotedIds.includes(line.id) && isMaster(line)))
+  if (
+    !running.every(hasFailedHandOver) ||
+    !lines.some((line) => promotedIds.includes(line.id) && isMaster(line))
+  )
     return false;
   const [reply] = await source.pipeline([cancelAllExports], { repeatable: true });
   // With a higher epoch, a source that still hands over would make the target yield too, and both would delete the keys.
@@ -38,7 +44,7 @@ export async function endVainHandOver(source: NodeClient, promotedIds: readonly 
 }
 
 /** For an attempt that has failed. The next one comes only after a survey that waits for the failed target. */
-export async function endVainHandOverAtOnce(
+export async function endFailedHandOverAtOnce(
   { step, targetReplicas, lost }: Ends,
   context: MoveContext,
 ): Promise<void> {
@@ -51,7 +57,7 @@ export async function endVainHandOverAtOnce(
   await within(
     clock,
     sourceWithinMs,
-    endVainHandOver(quickPool.at(step.source), promotedIds).catch(ifFailed(false)),
+    endFailedHandOver(quickPool.at(step.source), promotedIds).catch(ifFailed(false)),
   );
   quickPool.close();
 }

@@ -40,7 +40,7 @@ const RETRY_SECONDS = 5;
 /** Time per turn of the event loop during the final save. */
 const TURN_MS = 8;
 
-interface Running {
+interface RunningSave {
   readonly file: BackgroundFile;
   readonly snapshot: Snapshot;
   readonly dirtyBefore: number;
@@ -59,7 +59,7 @@ export class RdbSaves {
   scheduled = false;
   readonly #deps: RdbSavesDeps;
   readonly #paths: RdbPaths;
-  #running: Running | undefined;
+  #running: RunningSave | undefined;
   #lastTryMs = 0;
   /** The final save on shutdown, if running. */
   #final: Generator<void, void> | undefined;
@@ -223,7 +223,7 @@ export class RdbSaves {
     this.#finish(running, end.outcome === 'written');
   }
 
-  #finish({ file, snapshot, onEnd }: Running, written: boolean): void {
+  #finish({ file, snapshot, onEnd }: RunningSave, written: boolean): void {
     this.#running = undefined;
     this.lastSeconds = this.#secondsSince(file.startedAtMs);
     this.#deps.background.end(snapshot);

@@ -10,7 +10,7 @@ import { bitFunctions } from './libraries/bit.ts';
 import { Cjson } from './libraries/cjson.ts';
 import { cmsgpackFunctions, cmsgpackTexts } from './libraries/cmsgpack.ts';
 import { structFunctions } from './libraries/struct.ts';
-import { Fibers, type InterruptAction, type Outcome } from './lua/fibers.ts';
+import { type FiberState, Fibers, type InterruptAction } from './lua/fibers.ts';
 import { Sandbox } from './lua/sandbox.ts';
 import { LuaVm } from './lua/vm.ts';
 import { GLOBALS, type LuaThread, luaType, REGISTRY } from './lua/wasm.ts';
@@ -131,7 +131,7 @@ export class Interpreter {
   }
 
   /** Runs the referenced function. */
-  start(ref: number, given: ScriptArguments | undefined, checkInterrupt: InterruptCheck): Outcome {
+  start(ref: number, given: ScriptArguments | undefined, checkInterrupt: InterruptCheck): FiberState {
     const { api } = this.vm;
     const L = this.#fibers.main;
     api.lua_settop(L, 0);
@@ -162,7 +162,7 @@ export class Interpreter {
   }
 
   /** Resumes after a pause. */
-  resume(): Outcome {
+  resume(): FiberState {
     return this.#fibers.resumeRun();
   }
 

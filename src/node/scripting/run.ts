@@ -100,7 +100,7 @@ function hasGoodReplicas(parts: ScriptingNode): boolean {
   return wanted === 0 || parts.config.number('min-replicas-max-lag') === 0 || goodReplicas(parts) >= wanted;
 }
 
-export class Run implements RunApi {
+export class ScriptRun implements RunApi {
   readonly options: RunOptions;
   readonly startedMs: number;
   /** True after a write: the script can no longer be killed. */

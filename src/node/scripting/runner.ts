@@ -11,7 +11,7 @@ import { BLOCKED, type Reply } from '../commands/table/row.ts';
 import type { Interpreter, InterruptCheck } from './interpreter.ts';
 import type { Result } from './lua-to-reply.ts';
 import type { Context, ScriptingNode } from './node.ts';
-import { type BusyScript, Run, type RunOptions, refusalToRun, type ScriptKind } from './run.ts';
+import { type BusyScript, type RunOptions, refusalToRun, type ScriptKind, ScriptRun } from './run.ts';
 
 const NOT_BUSY = error('NOTBUSY No scripts in execution right now.');
 const UNKILLABLE_MASTER = error(
@@ -41,7 +41,7 @@ export interface CompiledScript {
 
 /** The running script. */
 interface Active {
-  readonly run: Run;
+  readonly run: ScriptRun;
   readonly interpreter: Interpreter;
   /** Monotonic ms at which it must pause or stop. 0: busy-reply-threshold is not exceeded yet. */
   sliceEndMs: number;
@@ -70,7 +70,7 @@ export class ScriptRunner {
   }
 
   /** The running script, if any. */
-  get current(): Run | undefined {
+  get current(): ScriptRun | undefined {
     return this.#active?.run;
   }
 
@@ -94,7 +94,7 @@ export class ScriptRunner {
   }
 
   #start(context: Context, options: RunOptions, { interpreter, ref }: CompiledScript): Reply {
-    const run = new Run(options);
+    const run = new ScriptRun(options);
     const canWait = options.client.takesLateReplies;
     const active: Active = { run, interpreter, sliceEndMs: 0, suspended: undefined, canWait };
     this.#active = active;

@@ -14,28 +14,28 @@ import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
 import { findNodeAt } from '../../survey/ask-node.ts';
 import { librariesOf, visibleLibrariesOf } from '../../survey/libraries.ts';
 import { addressTaken, formerHolder, type Naming } from '../../survey/named-node.ts';
-import type { Newcomer } from './plan.ts';
+import type { JoiningNode } from './plan.ts';
 
 /**
  * Finds the node at its new address if it has left this one since an earlier run added it. Throws a TribError
  * if the node does not answer or is not a cluster node.
  */
-export async function surveyNewcomer(
+export async function surveyJoiningNode(
   naming: Naming,
   topology: Topology,
   address: Address,
-): Promise<Newcomer> {
+): Promise<JoiningNode> {
   const { pool } = naming;
   const word = formatAddress(address);
   const former = await formerHolder(naming, topology, word);
-  if (former?.view === undefined) return newcomerOf(pool, await findNodeAt(pool, address));
+  if (former?.view === undefined) return joiningNodeOf(pool, await findNodeAt(pool, address));
   const other = await findNodeAt(pool, address).catch(ifFailed(undefined));
   if (other !== undefined && other.id !== former.id) throw addressTaken(word, former, topology);
-  return newcomerOf(pool, await findNodeAt(pool, pool.addressOf(former)));
+  return joiningNodeOf(pool, await findNodeAt(pool, pool.addressOf(former)));
 }
 
 /** Completes the view of a node that is not in the cluster yet. Throws a TribError. */
-export async function newcomerOf(pool: ClientPool, view: NodeView): Promise<Newcomer> {
+export async function joiningNodeOf(pool: ClientPool, view: NodeView): Promise<JoiningNode> {
   const node = mergeViews(view.address, [view]).nodes.find(({ id }) => id === view.id);
   if (node === undefined)
     throw new TribError('failed', `${formatAddress(view.address)} does not list itself in CLUSTER NODES.`);
@@ -43,16 +43,16 @@ export async function newcomerOf(pool: ClientPool, view: NodeView): Promise<Newc
 }
 
 /**
- * Returns the newcomer without what an interrupted run may have left on it: functions copied from the
+ * Returns the joining node without what an interrupted run may have left on it: functions copied from the
  * cluster, and nodes that it has met. `fellows` are the nodes that were to join with it.
  */
 export async function withoutTraces(
   pool: ClientPool,
   topology: Topology,
-  newcomer: Newcomer,
+  joiningNode: JoiningNode,
   fellows: readonly NodeRef[] = [],
-): Promise<Newcomer> {
-  return { ...(await withoutCopiedLibraries(pool, topology, newcomer)), fellowIds: idsOf(fellows) };
+): Promise<JoiningNode> {
+  return { ...(await withoutCopiedLibraries(pool, topology, joiningNode)), fellowIds: idsOf(fellows) };
 }
 
 /** Applies `withoutTraces` only to a node that the earlier plan adds. */
@@ -60,23 +60,23 @@ export function withoutTracesOf(
   earlier: Plan | undefined,
   pool: ClientPool,
   topology: Topology,
-  newcomer: Newcomer,
-): Newcomer | Promise<Newcomer> {
+  joiningNode: JoiningNode,
+): JoiningNode | Promise<JoiningNode> {
   const joining = stepsOf(earlier?.steps ?? [], 'join').map(({ node }) => node);
-  return idsOf(joining).includes(newcomer.node.id)
-    ? withoutTraces(pool, topology, newcomer, joining)
-    : newcomer;
+  return idsOf(joining).includes(joiningNode.node.id)
+    ? withoutTraces(pool, topology, joiningNode, joining)
+    : joiningNode;
 }
 
 /** Counts only the function libraries that differ from those of the cluster. */
 export async function withoutCopiedLibraries(
   pool: ClientPool,
   topology: Topology,
-  newcomer: Newcomer,
-): Promise<Newcomer> {
+  joiningNode: JoiningNode,
+): Promise<JoiningNode> {
   const source = slotHolders(topology).find(isUp);
-  if (newcomer.libraries === 0 || source === undefined) return newcomer;
+  if (joiningNode.libraries === 0 || source === undefined) return joiningNode;
   const shared = await librariesOf(pool.at(source));
-  const own = await librariesOf(pool.at(newcomer.node));
-  return { ...newcomer, libraries: [...own].filter(([name, code]) => shared.get(name) !== code).length };
+  const own = await librariesOf(pool.at(joiningNode.node));
+  return { ...joiningNode, libraries: [...own].filter(([name, code]) => shared.get(name) !== code).length };
 }

@@ -26,8 +26,8 @@ import { formatAddress } from '../../protocol/text/addresses.ts';
 import {
   type AddNodeRequest,
   isEmptyAmong,
+  type JoiningNode,
   masterFor,
-  type Newcomer,
   planJoin,
   refuseClone,
   refuseLibraries,
@@ -39,10 +39,10 @@ import {
  */
 export function planRestOfAddNode(
   topology: Topology,
-  newcomer: Newcomer,
+  joiningNode: JoiningNode,
   request: AddNodeRequest,
 ): AddNodePlan | undefined {
-  const { node } = newcomer;
+  const { node } = joiningNode;
   refuseClone(topology, node);
   const masterId = nodeById(topology, request.masterId ?? '')?.masterId ?? request.masterId;
   const members = answeringNodes(topology);
@@ -53,7 +53,7 @@ export function planRestOfAddNode(
   if (hasRole && isMemberFor(holders)) {
     if (masterId !== undefined && masterId !== (node.masterId ?? node.id))
       throw otherRole(topology, node, `not in the shard of ${nameOfId(topology, masterId)}`);
-    return planRestOfMember(topology, newcomer, request);
+    return planRestOfMember(topology, joiningNode, request);
   }
   if (request.as === 'master' && isMemberFor(members)) return undefined;
 
@@ -61,28 +61,28 @@ export function planRestOfAddNode(
   const otherViews = viewsOf(topology).filter(({ id }) => id !== node.id);
   const cluster = otherViews.length === 0 ? topology : withViews(topology, otherViews);
   refuseNewMembers(cluster, 'adding a node');
-  if (!isEmptyAmong(cluster, newcomer)) refuseUsed(node, cluster);
+  if (!isEmptyAmong(cluster, joiningNode)) refuseUsed(node, cluster);
   if (request.as === 'replica' && replicasOf(cluster, node.id).length > 0)
     throw otherRole(topology, node, 'and has replicas of its own');
   for (const other of cluster.nodes) refuseMixture([other, node]);
-  refuseLibraries(newcomer);
+  refuseLibraries(joiningNode);
   // A node that came back empty should fill the gap that it left, where its former ID is still listed.
   const absent = new Set(
     cluster.nodes
       .filter(({ view, refusal }) => view === undefined && refusal === undefined)
       .map(({ id }) => id),
   );
-  const master = request.as === 'replica' ? masterFor(cluster, newcomer, masterId, absent) : undefined;
-  return planJoin(cluster, newcomer, request, master);
+  const master = request.as === 'replica' ? masterFor(cluster, joiningNode, masterId, absent) : undefined;
+  return planJoin(cluster, joiningNode, request, master);
 }
 
 /** Plans the waits that are left for a node which has its role. Undefined if there are none. */
 function planRestOfMember(
   topology: Topology,
-  newcomer: Newcomer,
+  joiningNode: JoiningNode,
   request: AddNodeRequest,
 ): AddNodePlan | undefined {
-  const { node } = newcomer;
+  const { node } = joiningNode;
   const isKnown = viewsOf(topology).every(
     (view) => (lineIn(view, node.id) ?? node).masterId === node.masterId,
   );
@@ -91,7 +91,7 @@ function planRestOfMember(
     // This waits for agreement, because a run may have been killed before the role had propagated.
     ...(isKnown ? [] : [agreementOf(topology, { roles: true })]),
   ];
-  return steps.length === 0 ? undefined : { ...planJoin(topology, newcomer, request, undefined), steps };
+  return steps.length === 0 ? undefined : { ...planJoin(topology, joiningNode, request, undefined), steps };
 }
 
 /** Returns the step that waits for a replica which has never reached its master, as a first run does. */

@@ -35,7 +35,7 @@ export interface AddNodeRequest {
 }
 
 /** A node that is to join a cluster. */
-export interface Newcomer {
+export interface JoiningNode {
   /** The node before it joins. */
   readonly node: ClusterNode;
   /** Number of function libraries on it. */
@@ -51,11 +51,15 @@ export interface Newcomer {
  * Throws a TribError: "usage" if the requested master does not exist; "unsafe" if the node is not empty or already in
  * a cluster, or if the cluster has a problem.
  */
-export function planAddNode(topology: Topology, newcomer: Newcomer, request: AddNodeRequest): AddNodePlan {
-  refuseProblems(topology, newcomer.node);
-  const master = request.as === 'replica' ? masterFor(topology, newcomer, request.masterId) : undefined;
-  refuseNewcomer(topology, newcomer, master);
-  return planJoin(topology, newcomer, request, master);
+export function planAddNode(
+  topology: Topology,
+  joiningNode: JoiningNode,
+  request: AddNodeRequest,
+): AddNodePlan {
+  refuseProblems(topology, joiningNode.node);
+  const master = request.as === 'replica' ? masterFor(topology, joiningNode, request.masterId) : undefined;
+  refuseJoiningNode(topology, joiningNode, master);
+  return planJoin(topology, joiningNode, request, master);
 }
 
 /** Like `refuseNewMembers`, with other advice if the new node explains the problem of the cluster. */
@@ -84,18 +88,18 @@ function wayByNewNode(topology: Topology, node: ClusterNode): Text | undefined {
 /** `master`: undefined for a node that joins as a master. */
 export function planJoin(
   topology: Topology,
-  newcomer: Newcomer,
+  joiningNode: JoiningNode,
   request: AddNodeRequest,
   master: ClusterNode | undefined,
 ): AddNodePlan {
   const members = answeringNodes(topology);
-  const node = refTo(newcomer.node);
+  const node = refTo(joiningNode.node);
   const steps: Step[] = [
     // A replica gets functions from its master.
-    ...(master === undefined ? functionSteps(topology, newcomer) : []),
+    ...(master === undefined ? functionSteps(topology, joiningNode) : []),
     { kind: 'join', node, members: members.map(refTo) },
   ];
-  if (master !== undefined) steps.push(replicateStep(newcomer.node, master, ''));
+  if (master !== undefined) steps.push(replicateStep(joiningNode.node, master, ''));
   steps.push({ kind: 'wait-agreement', nodes: [...members.map(refTo), node], roles: true });
   return {
     version: PLAN_VERSION,
@@ -110,8 +114,8 @@ export function planJoin(
 /**
  * Throws a TribError ("unsafe") if the node is in a cluster or not empty. `master`: the one it is to follow.
  */
-export function refuseNewcomer(topology: Topology, newcomer: Newcomer, master?: ClusterNode): void {
-  const { node, fellowIds } = newcomer;
+export function refuseJoiningNode(topology: Topology, joiningNode: JoiningNode, master?: ClusterNode): void {
+  const { node, fellowIds } = joiningNode;
   refuseClone(topology, node);
   const member = nodeById(topology, node.id);
   if (member !== undefined) {
@@ -121,9 +125,9 @@ export function refuseNewcomer(topology: Topology, newcomer: Newcomer, master?: 
       hint: waysForMember(topology, member, master),
     });
   }
-  if (fellowIds === undefined || !isEmptyAmong(topology, newcomer)) refuseUsed(node, topology);
+  if (fellowIds === undefined || !isEmptyAmong(topology, joiningNode)) refuseUsed(node, topology);
   for (const other of topology.nodes) refuseMixture([other, node]);
-  refuseLibraries(newcomer);
+  refuseLibraries(joiningNode);
 }
 
 function waysForMember(topology: Topology, member: ClusterNode, master: ClusterNode | undefined): Hint {
@@ -141,7 +145,7 @@ function waysForMember(topology: Topology, member: ClusterNode, master: ClusterN
 }
 
 /** True if the node has no role and no keys, and has met only members and the nodes that join with it. */
-export function isEmptyAmong(topology: Topology, { node, fellowIds = [] }: Newcomer): boolean {
+export function isEmptyAmong(topology: Topology, { node, fellowIds = [] }: JoiningNode): boolean {
   const { id, view, slotCount, masterId } = node;
   const isStranger = (line: NodeLine): boolean =>
     isSettled(line) && ![id, ...fellowIds].includes(line.id) && nodeById(topology, line.id) === undefined;
@@ -155,7 +159,7 @@ export function refuseClone(topology: Topology, { id, view }: ClusterNode): void
 }
 
 /** Throws a TribError ("unsafe") if the node has functions. */
-export function refuseLibraries({ node, libraries }: Newcomer): void {
+export function refuseLibraries({ node, libraries }: JoiningNode): void {
   if (libraries === 0) return;
   throw new TribError(
     'unsafe',
@@ -169,7 +173,7 @@ export function refuseLibraries({ node, libraries }: Newcomer): void {
 }
 
 /** Every master should have the functions; prefer one with slots, which has certainly joined. */
-export function functionSteps(topology: Topology, { node }: Newcomer): Step[] {
+export function functionSteps(topology: Topology, { node }: JoiningNode): Step[] {
   const able = mastersOf(topology).filter(({ view }) => view !== undefined);
   const source = able.find(({ slotCount }) => slotCount > 0) ?? able[0];
   return source === undefined ? [] : [{ kind: 'copy-functions', source: refTo(source), target: refTo(node) }];
@@ -178,7 +182,7 @@ export function functionSteps(topology: Topology, { node }: Newcomer): Step[] {
 /** `except`: IDs of nodes that do not count. Throws a TribError. */
 export function masterFor(
   topology: Topology,
-  { node }: Newcomer,
+  { node }: JoiningNode,
   masterId: string | undefined,
   except: ReadonlySet<string> = new Set(),
 ): ClusterNode {

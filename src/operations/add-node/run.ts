@@ -6,7 +6,7 @@ import { isNewMaster, loads, missingFor } from '../../cluster/model/readiness.ts
 import { mastersOf, nameOfNode, slotHolders, type Topology } from '../../cluster/model/topology.ts';
 import type { Context } from '../../context/context.ts';
 import type { SeededOptions } from '../../context/options.ts';
-import { takeUpEarlier } from '../../engine/requests/resume-earlier.ts';
+import { resumeEarlier } from '../../engine/requests/resume-earlier.ts';
 import { nothingLeftOf, runRequest } from '../../engine/requests/run-request.ts';
 import { surveySettled } from '../../engine/settle.ts';
 import { inTurn } from '../../engine/take-turns.ts';
@@ -18,7 +18,7 @@ import { refTo } from '../../plan/steps/step-kind.ts';
 import type { Address } from '../../protocol/text/addresses.ts';
 import { masterNamed, nodeNamed } from '../../survey/named-node.ts';
 import { survey } from '../../survey/survey.ts';
-import { surveyNewcomer, withoutTraces } from './joining-node.ts';
+import { surveyJoiningNode, withoutTraces } from './joining-node.ts';
 import { type AddNodeRequest, planAddNode } from './plan.ts';
 import { planRestOfAddNode, roleOf } from './plan-rest.ts';
 
@@ -69,20 +69,20 @@ async function* add(
 ): AsyncGenerator<TribEvent, void> {
   const { pool } = context;
   yield { type: 'checked', topology: found, findings: findProblems(found) };
-  const start = yield* takeUpEarlier(found, context);
+  const start = yield* resumeEarlier(found, context);
   if ('type' in start) return void (yield start);
   const { projected: topology, earlier } = start;
   const named = context.options.ifNotExists || earlier ? nodeNamed : masterNamed;
   const master = masterId === undefined ? undefined : await named(context, topology, masterId);
-  const newcomer = await surveyNewcomer(context, topology, context.options.newNode);
-  const { node } = newcomer;
+  const joiningNode = await surveyJoiningNode(context, topology, context.options.newNode);
+  const { node } = joiningNode;
   const asked = { as, masterId: master?.id };
   // A node that was added as a master and has become a replica is not half added, so it is refused as usual.
   const isHalfAdded = isJoinedBy(earlier?.saved, node) && (as === 'replica' || node.masterId === undefined);
   const rest =
     context.options.ifNotExists || isHalfAdded
-      ? planRestOfAddNode(topology, await withoutTraces(pool, topology, newcomer), asked)
-      : planAddNode(topology, newcomer, asked);
+      ? planRestOfAddNode(topology, await withoutTraces(pool, topology, joiningNode), asked)
+      : planAddNode(topology, joiningNode, asked);
   const plan = rest ?? (earlier && nothingLeftOf(earlier));
   const request = { operation: 'add-node', node: refTo(node), ...asked } as const;
   if (plan !== undefined) return yield* runRequest({ ...start, plan, request }, context);

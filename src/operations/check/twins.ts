@@ -34,7 +34,7 @@ export async function twinFindings(
   seeds: readonly Address[],
 ): Promise<Finding[]> {
   const views = viewsOf(topology);
-  const witnesses = distinctViews(views);
+  const peerViews = distinctViews(views);
   // This pool has not learned any forwarded addresses, so it reaches the same servers as a client would.
   const direct = new ClientPool(
     { ...pool.options, retryTimeoutMs: 0, connectTimeoutMs: timeoutMs },
@@ -45,7 +45,7 @@ export async function twinFindings(
   const named = await otherSeeds(direct, seeds.length > 1 ? seeds : [], views);
   const twinsOf = async (view: NodeView) => {
     const twins = await filterAsync(
-      otherAddresses(view, witnesses, named),
+      otherAddresses(view, peerViews, named),
       async (address) => ![undefined, view.runId].includes(await runIdAt(view.id, address, direct)),
     );
     // A node that has restarted since the survey has another run ID too.
@@ -84,9 +84,9 @@ async function otherSeeds(
   return Promise.all(asking);
 }
 
-function otherAddresses(view: NodeView, witnesses: readonly NodeView[], named: readonly Peer[]): Address[] {
+function otherAddresses(view: NodeView, peerViews: readonly NodeView[], named: readonly Peer[]): Address[] {
   const own = lineIn(view, view.id);
-  const listed = [own, ...witnesses.map((witness) => lineIn(witness, view.id))].flatMap((line) =>
+  const listed = [own, ...peerViews.map((peerView) => lineIn(peerView, view.id))].flatMap((line) =>
     line?.ip && !(view.isNameOfOwnIp && line.ip === own?.ip) ? { host: line.ip, port: line.port } : [],
   );
   for (const { id, address } of named) if (id === view.id) listed.push(address);

@@ -104,7 +104,7 @@ export class Create extends TribCommand {
       (...words: unknown[]) =>
       (): RepeatableLine => ({
         words: ['create', ...words],
-        takesUp: (plan, topology) => continuesPlan(mode, plan, topology),
+        resumes: (plan, topology) => continuesPlan(mode, plan, topology),
       });
     const options = {
       ...waitsOf(flags.wait),

@@ -4,7 +4,7 @@ import type { Topology } from '../../cluster/model/topology.ts';
 import { viewsOf } from '../../cluster/model/topology.ts';
 import { type Context, withOptions } from '../../context/context.ts';
 import type { Repeatable, Start } from '../../engine/requests/resume-earlier.ts';
-import { takeUpEarlier } from '../../engine/requests/resume-earlier.ts';
+import { resumeEarlier } from '../../engine/requests/resume-earlier.ts';
 import type { Finished, TribEvent } from '../../events/events.ts';
 import { withNewIds } from '../../plan/after-wipe.ts';
 import type { Plan } from '../../plan/plan.ts';
@@ -27,10 +27,10 @@ export function continuesPlan(
 }
 
 /**
- * Calls `takeUpEarlier`. If this command asks to wait for the replicas, it adds that wait to the saved plan,
+ * Calls `resumeEarlier`. If this command asks to wait for the replicas, it adds that wait to the saved plan,
  * because the earlier command may not have asked for it.
  */
-export function takeUpCreate(
+export function resumeCreate(
   found: Topology,
   { waitServing }: CreateRequest,
   context: Context<Repeatable>,
@@ -42,5 +42,5 @@ export function takeUpCreate(
     const steps = plan.steps.filter(({ kind }) => kind !== 'wait-serving');
     return { ...plan, steps: [...steps, { kind: 'wait-serving', nodes: meet.nodes }] };
   };
-  return takeUpEarlier(found, withOptions(context, { findEarlier }));
+  return resumeEarlier(found, withOptions(context, { findEarlier }));
 }

@@ -25,7 +25,7 @@ import { infoNumber, parseInfo } from '../../protocol/text/info.ts';
 import { untilListed } from '../../steps/waits/until-listed.ts';
 import { misledMasters } from '../../survey/misled-masters.ts';
 import { survey, surveyEach } from '../../survey/survey.ts';
-import { takeUpCreate } from './earlier.ts';
+import { resumeCreate } from './earlier.ts';
 import type { CreateContext } from './execute.ts';
 import { runCreatePlan } from './execute.ts';
 import type { Cast } from './plan.ts';
@@ -71,7 +71,7 @@ export async function* createIfMissing(
     const { nodes } = apart;
     const isFirst = wait === undefined && repairs === 0;
     const obstacles = yield* inTurn('create', nodes, context, async function* () {
-      const start = isFirst ? yield* takeUpCreate(apart, wanted.request, context) : undefined;
+      const start = isFirst ? yield* resumeCreate(apart, wanted.request, context) : undefined;
       if (start !== undefined && 'type' in start) return void (yield start);
       return yield* attempt(wanted, context, repairs > 0);
     });

@@ -32,7 +32,7 @@ export function haveNoCluster(given: readonly ClusterNode[], cluster: Topology):
   return given.every(isAlone) && !assigned.includes(SLOT_COUNT);
 }
 
-/** Throws a TribError ("unsafe") for what waiting does not cure. `cluster`: that of the `given` nodes. */
+/** Throws a TribError ("unsafe") for what waiting does not help with. `cluster`: that of the `given` nodes. */
 export function refuseBroken(given: readonly ClusterNode[], cluster: Topology, hasRepaired: boolean): void {
   const seed = formatAddress(cluster.seed);
   const findings = findProblems(cluster);

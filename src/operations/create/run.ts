@@ -12,7 +12,7 @@ import { asWiped } from '../../plan/after-wipe.ts';
 import type { Address } from '../../protocol/text/addresses.ts';
 import { askSettings } from '../../survey/ask-settings.ts';
 import { probeRights } from '../../survey/probe-rights.ts';
-import { takeUpCreate } from './earlier.ts';
+import { resumeCreate } from './earlier.ts';
 import type { CreateContext } from './execute.ts';
 import { runCreatePlan } from './execute.ts';
 import { createIfMissing } from './if-missing.ts';
@@ -64,7 +64,7 @@ export function create(options: CreateOptions): AsyncGenerator<TribEvent, void> 
     if (options.reset === true) return yield* createAnew(wanted, context);
     const topology = await surveyGiven(addresses, context);
     yield { type: 'surveyed', topology };
-    const start = yield* takeUpCreate(topology, request, context);
+    const start = yield* resumeCreate(topology, request, context);
     if ('type' in start) return void (yield start);
     refuseTooFew(addresses.length, request);
     refuseAnyUsed(topology, wanted);
@@ -97,7 +97,7 @@ export async function* createAnew(wanted: Wanted, context: CreateContext): Async
   const { addresses, request } = wanted;
   const topology = await surveyGiven(addresses, context);
   yield { type: 'surveyed', topology };
-  const start = yield* takeUpCreate(topology, request, context);
+  const start = yield* resumeCreate(topology, request, context);
   if ('type' in start) return void (yield start);
   refuseOtherMembers(topology, wanted, true);
   const used = { ...topology, nodes: nodesAt(addresses, topology) };

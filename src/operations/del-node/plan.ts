@@ -123,7 +123,11 @@ export function seedBeside(topology: Topology, ...leaving: ClusterNode[]): Topol
 }
 
 /** The other nodes forget the leaving node, and it is reset if it answers. */
-export function leavingSteps(topology: Topology, leaving: ClusterNode, ...newcomers: ClusterNode[]): Step[] {
+export function leavingSteps(
+  topology: Topology,
+  leaving: ClusterNode,
+  ...joiningNodes: ClusterNode[]
+): Step[] {
   // Includes nodes that do not answer, so that the step can warn that they may reintroduce the node.
   const others = topology.nodes.filter((node) => node.id !== leaving.id && hasAddress(node));
   const steps: Step[] = [
@@ -131,7 +135,7 @@ export function leavingSteps(topology: Topology, leaving: ClusterNode, ...newcom
       kind: 'forget',
       id: leaving.id,
       name: argumentFor(leaving),
-      nodes: [...others, ...newcomers].map(refTo),
+      nodes: [...others, ...joiningNodes].map(refTo),
     },
   ];
   if (leaving.view !== undefined) steps.push({ kind: 'reset', node: refTo(leaving) });
@@ -142,9 +146,9 @@ export function leavingSteps(topology: Topology, leaving: ClusterNode, ...newcom
 export function leavingTogether(
   cluster: Topology,
   leaving: readonly ClusterNode[],
-  newcomers: readonly ClusterNode[],
+  joiningNodes: readonly ClusterNode[],
 ): Step[] {
-  const steps = leaving.flatMap((node) => leavingSteps(cluster, node, ...newcomers));
+  const steps = leaving.flatMap((node) => leavingSteps(cluster, node, ...joiningNodes));
   return [...steps.filter(({ kind }) => kind === 'forget'), ...steps.filter(({ kind }) => kind === 'reset')];
 }
 

@@ -19,9 +19,9 @@ import { TribError } from '../../core/errors.ts';
 import { quotedInput } from '../../core/secrets.ts';
 import {
   refuseReplacedSource,
+  resumeEarlier,
   type Start,
   successorOf,
-  takeUpEarlier,
 } from '../../engine/requests/resume-earlier.ts';
 import { nothingLeftOf, runRequest } from '../../engine/requests/run-request.ts';
 import { surveySettled } from '../../engine/settle.ts';
@@ -62,7 +62,7 @@ async function* removeFrom(
 ): AsyncGenerator<TribEvent, void> {
   const found = await surveySettled(context, seeds);
   yield { type: 'surveyed', topology: found };
-  const start = yield* takeUpEarlier(found, context);
+  const start = yield* resumeEarlier(found, context);
   if ('type' in start) return void (yield start);
   const { projected: topology, earlier } = start;
   const request = await context.options.request(topology);
@@ -109,8 +109,9 @@ async function* remove(
     isUp(leaving) ? [nodeId] : [],
   );
   const request = { operation: 'del-node', nodeId, withReplicas: asked.withReplicas === true } as const;
-  const heirId = successorOf(leaving, start);
-  const planNotes = asked.drain && heirId !== nodeId ? undrained(heirId, topology, seedsOf(plan)) : [];
+  const promotedReplicaId = successorOf(leaving, start);
+  const planNotes =
+    asked.drain && promotedReplicaId !== nodeId ? undrained(promotedReplicaId, topology, seedsOf(plan)) : [];
   yield* runRequest({ projected: topology, earlier, plan, request, planNotes }, context);
 }
 

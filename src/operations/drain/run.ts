@@ -3,7 +3,7 @@
 import type { ClientPool } from '../../client/pool.ts';
 import { nameOfId, nameOfNode, nodeById, replicasOf, type Topology } from '../../cluster/model/topology.ts';
 import type { SeededOptions } from '../../context/options.ts';
-import { refuseReplacedSource, takeUpEarlier } from '../../engine/requests/resume-earlier.ts';
+import { refuseReplacedSource, resumeEarlier } from '../../engine/requests/resume-earlier.ts';
 import { nothingLeftOf, runRequest } from '../../engine/requests/run-request.ts';
 import { surveySettled } from '../../engine/settle.ts';
 import { withContext } from '../../engine/with-context.ts';
@@ -27,7 +27,7 @@ export function drain(options: DrainOptions): AsyncGenerator<TribEvent, void> {
   return withContext(options, async function* (context) {
     const found = await surveySettled(context, options.seeds, { parts: { settings: true } });
     yield { type: 'surveyed', topology: found };
-    const start = yield* takeUpEarlier(found, context);
+    const start = yield* resumeEarlier(found, context);
     if ('type' in start) return void (yield start);
     const { projected: topology, earlier } = start;
     const asked = await options.request(topology);

@@ -7,7 +7,7 @@ import { nameOfId, type Topology } from '../../cluster/model/topology.ts';
 import { requireZones, withZones, zoneWarnings } from '../../cluster/model/zones.ts';
 import type { Context } from '../../context/context.ts';
 import type { ZonedOptions } from '../../context/options.ts';
-import { continueEarlier, takeUpEarlier } from '../../engine/requests/resume-earlier.ts';
+import { continueEarlier, resumeEarlier } from '../../engine/requests/resume-earlier.ts';
 import { runRequest } from '../../engine/requests/run-request.ts';
 import { outageWaitMs, surveySettled } from '../../engine/settle.ts';
 import { withContext } from '../../engine/with-context.ts';
@@ -53,7 +53,7 @@ export function failover(options: FailoverOptions): AsyncGenerator<TribEvent, vo
       return;
     }
     yield { type: 'surveyed', topology: first };
-    const start = yield* takeUpEarlier(first, context);
+    const start = yield* resumeEarlier(first, context);
     if ('type' in start) return void (yield start);
     const { earlier } = start;
     const asked = await options.request(start.projected);

@@ -81,7 +81,7 @@ function whyNotRecover(
 /** The replica to promote. A shard that is given up keeps its slots if it has a replica, though an empty one. */
 function successorIn({ decision, copies }: Outage): ClusterNode | undefined {
   if (decision.action === 'give-up') return copies.find(({ masterId }) => masterId === decision.master.id);
-  return 'heir' in decision ? decision.heir : undefined;
+  return 'promotedReplica' in decision ? decision.promotedReplica : undefined;
 }
 
 /** Empty if only slots are left to repair. */

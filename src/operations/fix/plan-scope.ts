@@ -13,7 +13,7 @@ import { SlotSet } from '../../protocol/slots/slot-set.ts';
 function slotsToAssign(topology: Topology): SlotSet {
   const kept = SlotSet.fromRanges(answeringMasters(topology).flatMap(({ slots }) => slots));
   for (const { decision, slots } of planRecovery(topology).outages)
-    if ('heir' in decision) kept.addAll(slots);
+    if ('promotedReplica' in decision) kept.addAll(slots);
   return kept.complement();
 }
 

@@ -106,7 +106,7 @@ export class Import extends TribCommand {
         ...(toDb ? [toDb] : []),
       ],
       moveOptions,
-      takesUp: (plan: Plan) =>
+      resumes: (plan: Plan) =>
         !(isZeroOpen({ namesZero, fromDb, toDb }) && flags.replace && sparesOthers(plan)),
     };
     const reword = (error: unknown) => withWorkingLine(error, { command: 'import', typed }, session);

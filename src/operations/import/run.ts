@@ -9,7 +9,7 @@ import { counted } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
 import type { Selection } from '../../core/selection.ts';
 import { normalSelection } from '../../core/selection.ts';
-import { takeUpEarlier } from '../../engine/requests/resume-earlier.ts';
+import { resumeEarlier } from '../../engine/requests/resume-earlier.ts';
 import { runRequest } from '../../engine/requests/run-request.ts';
 import { surveySettled } from '../../engine/settle.ts';
 import { withContext } from '../../engine/with-context.ts';
@@ -71,7 +71,7 @@ export function importKeys(
     // Slots may be moving, as long as the nodes come to agree.
     const surveyed = await surveySettled(context, options.seeds);
     yield { type: 'checked', topology: surveyed, findings: findProblems(surveyed) };
-    const start = yield* takeUpEarlier(surveyed, context);
+    const start = yield* resumeEarlier(surveyed, context);
     if ('type' in start) return void (yield start);
     const { projected: topology } = start;
     const sources = poolOfSource(context.pool, options);

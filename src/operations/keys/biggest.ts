@@ -17,7 +17,7 @@ type Sized = KeyName & { readonly bytes: number };
 
 /** More collections are measured again than are shown, since the scan estimates each from five elements. */
 const extraCandidates = 1000;
-/** Limits the work of one request, so that the throttle can give way between them. */
+/** Limits the work of one request, so that the throttle can rest between them. */
 const bytesAtOnce = 4_000_000;
 
 /** Keeps the `count` largest of the keys that it is given. */

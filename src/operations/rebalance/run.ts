@@ -21,9 +21,9 @@ import { TribError } from '../../core/errors.ts';
 import { escapeKey } from '../../core/escape.ts';
 import {
   hasMovedPart,
+  resumeEarlier,
   type Start,
   successorOf,
-  takeUpEarlier,
 } from '../../engine/requests/resume-earlier.ts';
 import { runRequest } from '../../engine/requests/run-request.ts';
 import { surveySettled } from '../../engine/settle.ts';
@@ -63,7 +63,7 @@ export function rebalance(options: RebalanceOptions): AsyncGenerator<TribEvent, 
     // Include a master that was added a moment ago.
     const found = await surveySettled(context, options.seeds, { timeoutMs: options.joinTimeoutMs });
     yield { type: 'checked', topology: found, findings: findProblems(found) };
-    const start = yield* takeUpEarlier(found, context);
+    const start = yield* resumeEarlier(found, context);
     if ('type' in start) return void (yield start);
     const { projected: topology } = start;
     const asked = await withIds(await options.request(topology), start, context);
@@ -140,12 +140,13 @@ function refuseToRefill({ weights, useEmptyMasters }: RebalanceRequest, start: S
   const { earlier, actual } = start;
   if (earlier?.saved.operation !== 'rebalance') return;
   for (const { node: emptied } of earlier.saved.shares.filter(({ weight }) => weight === 0)) {
-    const heir = nodeById(actual, masterNow(emptied, actual, shardsIn(earlier.saved)).id);
-    if (heir === undefined || heir.id === emptied.id || weights.has(heir.id)) continue;
-    if (heir.slotCount === 0 && !useEmptyMasters) continue;
+    const promotedReplica = nodeById(actual, masterNow(emptied, actual, shardsIn(earlier.saved)).id);
+    if (promotedReplica === undefined || promotedReplica.id === emptied.id || weights.has(promotedReplica.id))
+      continue;
+    if (promotedReplica.slotCount === 0 && !useEmptyMasters) continue;
     throw new TribError(
       'unsafe',
-      `${nameOfNode(heir)} has replaced ${nameOfRef(emptied)}, which an unfinished rebalance was emptying.`,
+      `${nameOfNode(promotedReplica)} has replaced ${nameOfRef(emptied)}, which an unfinished rebalance was emptying.`,
       {
         reason: 'unfinished-run',
         unchanged: true,

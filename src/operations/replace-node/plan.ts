@@ -19,7 +19,7 @@ import { advice, joinText, say, type Text } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
 import { refuseNewMembers } from '../../plan/obstacles.ts';
 import { type NodeRef, type PlainPlan, plainPlan, refTo, type Step } from '../../plan/plan.ts';
-import { functionSteps, isEmptyAmong, type Newcomer, refuseNewcomer } from '../add-node/plan.ts';
+import { functionSteps, isEmptyAmong, type JoiningNode, refuseJoiningNode } from '../add-node/plan.ts';
 import { leavingSteps, othersThatAnswer, refuseLoss, seedBeside } from '../del-node/plan.ts';
 
 /**
@@ -28,7 +28,7 @@ import { leavingSteps, othersThatAnswer, refuseLoss, seedBeside } from '../del-n
  */
 export function planReplaceNode(
   topology: Topology,
-  newcomer: Newcomer,
+  joiningNode: JoiningNode,
   oldId: string,
   pinned: readonly NodeRef[] = [],
   successor: Successor = 'none',
@@ -40,10 +40,10 @@ export function planReplaceNode(
     typeof successor === 'string' ? named : { ...named, role: 'replica', masterId: successor.id };
   refuseNewMembers(topology, 'replacing a node', old.id);
   refuseLoss(topology, old, old.slotCount > 0);
-  if (newcomer.fellowIds === undefined || !awaitsPlaceOf(old, newcomer, topology))
-    refuseNewcomer(topology, newcomer);
-  if (successor === 'unknown') throw unknownSuccessor(topology, old, newcomer.node);
-  const node = refTo(newcomer.node);
+  if (joiningNode.fellowIds === undefined || !awaitsPlaceOf(old, joiningNode, topology))
+    refuseJoiningNode(topology, joiningNode);
+  if (successor === 'unknown') throw unknownSuccessor(topology, old, joiningNode.node);
+  const node = refTo(joiningNode.node);
   const isOther = ({ id }: NodeRef): boolean => id !== node.id;
   const members = answeringNodes(topology).map(refTo).filter(isOther);
   const isOnly = topology.nodes.length === 1;
@@ -51,14 +51,14 @@ export function planReplaceNode(
   const joining: Step = { kind: 'join', node, members };
   const around = (allow: boolean, nodes = pinned): Step[] =>
     nodes.map((one) => ({ kind: 'replica-migration', node: one, allow, emptiedId: old.id, replaces: true }));
-  const leaving = leavingSteps(topology, old, ...(nodeById(topology, node.id) ? [] : [newcomer.node]));
+  const leaving = leavingSteps(topology, old, ...(nodeById(topology, node.id) ? [] : [joiningNode.node]));
   const steps: Step[] = [
     ...around(false),
     ...(old.role === 'replica'
       ? [joining, ...followingSteps(topology, old, node)]
       : old.slotCount > 0
         ? [joining, { kind: 'take-over', node, master: refTo(old) } as const]
-        : [...functionSteps(topology, newcomer), joining]),
+        : [...functionSteps(topology, joiningNode), joining]),
     { kind: 'wait-agreement', nodes: staying, roles: true },
     ...(old.role === 'master' ? replicaSteps(topology, old, node) : []),
     ...leaving.filter(({ kind }) => kind === 'forget'),
@@ -77,14 +77,14 @@ export function planReplaceNode(
 }
 
 /** True if the node is as an earlier run has left it: empty, or a replica in the shard of the old node. */
-function awaitsPlaceOf(old: ClusterNode, newcomer: Newcomer, topology: Topology): boolean {
-  const { node, libraries } = newcomer;
+function awaitsPlaceOf(old: ClusterNode, joiningNode: JoiningNode, topology: Topology): boolean {
+  const { node, libraries } = joiningNode;
   if (node.masterId !== undefined) return node.masterId === (old.masterId ?? old.id);
   // The new node may have replicas if it replaces a master without slots, whose replicas follow it before the
   // old node leaves.
   const mayHaveReplicas = old.role === 'master' && old.slotCount === 0;
   const isFree = mayHaveReplicas || replicasOf(topology, node.id).length === 0;
-  return isEmptyAmong(topology, newcomer) && libraries === 0 && isFree;
+  return isEmptyAmong(topology, joiningNode) && libraries === 0 && isFree;
 }
 
 function unknownSuccessor(topology: Topology, old: ClusterNode, node: ClusterNode): TribError {
@@ -112,7 +112,7 @@ export function stepsWithoutSuccessor(topology: Topology, old: ClusterNode, newN
 }
 
 /** With the new node the shard has a spare replica. The cluster gives one of these to a master that has none. */
-export function mayMigrate(topology: Topology, masterId: string, { node }: Newcomer): NodeRef[] {
+export function mayMigrate(topology: Topology, masterId: string, { node }: JoiningNode): NodeRef[] {
   const liveReplicas = (id: string) => replicasOf(topology, id).filter(({ view }) => view !== undefined);
   const isWanted = slotHolders(topology).some(({ id }) => liveReplicas(id).length === 0);
   const replicas = liveReplicas(masterId).filter(({ id }) => id !== node.id);

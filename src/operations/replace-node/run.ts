@@ -14,9 +14,9 @@ import { filterAsync } from '../../core/collections.ts';
 import {
   continueEarlier,
   type Earlier,
+  resumeEarlier,
   type Start,
   successorOf,
-  takeUpEarlier,
 } from '../../engine/requests/resume-earlier.ts';
 import { runRequest } from '../../engine/requests/run-request.ts';
 import { surveySettled } from '../../engine/settle.ts';
@@ -32,7 +32,7 @@ import { infoNumber } from '../../protocol/text/info.ts';
 import { pinnable } from '../../steps/replica-migration.ts';
 import { nodeNamed, nodesNamed } from '../../survey/named-node.ts';
 import { askSuccessor } from '../../survey/successor.ts';
-import { surveyNewcomer, withoutTraces } from '../add-node/joining-node.ts';
+import { surveyJoiningNode, withoutTraces } from '../add-node/joining-node.ts';
 import { mayMigrate, planReplaceNode, stepsWithoutSuccessor } from './plan.ts';
 
 export interface ReplaceNodeOptions extends SeededOptions {
@@ -51,7 +51,7 @@ export function replaceNode(options: ReplaceNodeOptions): AsyncGenerator<TribEve
     const { pool } = context;
     const found = await surveySettled(context, options.seeds);
     yield { type: 'checked', topology: found, findings: findProblems(found) };
-    const start = yield* takeUpEarlier(found, context);
+    const start = yield* resumeEarlier(found, context);
     if ('type' in start) return void (yield start);
     const { projected: topology, earlier } = start;
     const word = options.oldId(topology);
@@ -63,14 +63,14 @@ export function replaceNode(options: ReplaceNodeOptions): AsyncGenerator<TribEve
     });
     const oldId = old.id;
     const successor = mayBeReplaced(topology, old) ? await findSuccessor(old, start, pool) : 'none';
-    const surveyed = await surveyNewcomer(context, topology, options.newNode);
+    const surveyed = await surveyJoiningNode(context, topology, options.newNode);
     const isHalfAdded = isJoinedBy(earlier?.saved, surveyed.node);
-    const newcomer = isHalfAdded ? await withoutTraces(pool, topology, surveyed) : surveyed;
+    const joiningNode = isHalfAdded ? await withoutTraces(pool, topology, surveyed) : surveyed;
     const masterId = typeof successor === 'string' ? (old.masterId ?? oldId) : successor.id;
-    const members = mayMigrate(topology, masterId, newcomer).map((node) => ({ node, emptiedId: oldId }));
+    const members = mayMigrate(topology, masterId, joiningNode).map((node) => ({ node, emptiedId: oldId }));
     const pinned = (await pinnable(members, pool)).map(({ node }) => node);
-    const plan = planReplaceNode(topology, newcomer, oldId, pinned, successor);
-    const request = { operation: 'replace-node', oldId, node: refTo(newcomer.node) } as const;
+    const plan = planReplaceNode(topology, joiningNode, oldId, pinned, successor);
+    const request = { operation: 'replace-node', oldId, node: refTo(joiningNode.node) } as const;
     yield* runRequest({ ...start, plan: await withRefusedSyncs(plan, pool), request }, context);
   });
 }
@@ -107,8 +107,8 @@ async function stepsForUnplaced(
 
 /** The plan of an earlier run knows the shard of a dead master even if the nodes do not show it. */
 async function findSuccessor(dead: ClusterNode, start: Start, pool: ClientPool): Promise<Successor> {
-  const heir = nodeById(start.projected, successorOf(dead, start)) ?? dead;
-  return heir === dead ? askSuccessor(pool, start.projected, dead) : heir;
+  const promotedReplica = nodeById(start.projected, successorOf(dead, start)) ?? dead;
+  return promotedReplica === dead ? askSuccessor(pool, start.projected, dead) : promotedReplica;
 }
 
 /** A server that was reset keeps its statistics, by which a resumed plan judges the hand-over. */

@@ -11,7 +11,7 @@ import type { Context } from '../../context/context.ts';
 import type { ZonedOptions } from '../../context/options.ts';
 import { advice, say } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
-import { type Start, successorOf, takeUpEarlier } from '../../engine/requests/resume-earlier.ts';
+import { resumeEarlier, type Start, successorOf } from '../../engine/requests/resume-earlier.ts';
 import { nothingLeftOf, runRequest } from '../../engine/requests/run-request.ts';
 import { surveySettled } from '../../engine/settle.ts';
 import { withContext } from '../../engine/with-context.ts';
@@ -44,7 +44,7 @@ export function replicate(
     const { pool } = context;
     const found = withZones(await surveySettled(context, options.seeds), options.zones);
     yield { type: 'surveyed', topology: found };
-    const start = yield* takeUpEarlier(found, context);
+    const start = yield* resumeEarlier(found, context);
     if ('type' in start) return void (yield start);
     if (asksToSpread(options)) return yield* spread(start, context);
     const { projected: topology, earlier } = start;
@@ -64,7 +64,8 @@ export function replicate(
       (cluster) => planReplicate(cluster, node, master),
       { pool, topology },
       [master.id],
-      (_, heir) => advice`trib replicate ${seedsOf(topology)} ${argumentFor(node)} ${heir}`,
+      (_, promotedReplica) =>
+        advice`trib replicate ${seedsOf(topology)} ${argumentFor(node)} ${promotedReplica}`,
     );
     yield* runRequest({ ...start, plan, request }, context);
   });

@@ -8,7 +8,7 @@ import { seedsOf } from '../../cluster/remedies/remedy.ts';
 import type { Context } from '../../context/context.ts';
 import type { SeededOptions } from '../../context/options.ts';
 import { type AdvisedCommand, advice, asAlternative, type Hint, say } from '../../core/advice.ts';
-import { successorOf, takeUpEarlier } from '../../engine/requests/resume-earlier.ts';
+import { resumeEarlier, successorOf } from '../../engine/requests/resume-earlier.ts';
 import { type Planned, runRequest } from '../../engine/requests/run-request.ts';
 import { surveySettled } from '../../engine/settle.ts';
 import { withContext } from '../../engine/with-context.ts';
@@ -42,7 +42,7 @@ export function reshard(options: ReshardOptions): AsyncGenerator<TribEvent, void
   return withContext(options, async function* (context) {
     const found = await surveySettled(context, options.seeds);
     yield { type: 'checked', topology: found, findings: findProblems(found) };
-    const start = yield* takeUpEarlier(found, context);
+    const start = yield* resumeEarlier(found, context);
     if ('type' in start) return void (yield start);
     const { projected: topology, earlier } = start;
     const anyIdOf = async (word: string) => (await nodeNamed(context, topology, word)).id;
@@ -58,7 +58,8 @@ export function reshard(options: ReshardOptions): AsyncGenerator<TribEvent, void
       (cluster) => ('ranges' in asked ? planRange(cluster, asked) : planReshard(cluster, asked)),
       { pool: context.pool, topology },
       [asked.targetId, ...('ranges' in asked || asked.sourceIds === 'all' ? [] : asked.sourceIds)],
-      (dead, heir) => lineOf(asked, topology, (id) => (id === dead.id ? heir : nameOfId(topology, id))),
+      (dead, promotedReplica) =>
+        lineOf(asked, topology, (id) => (id === dead.id ? promotedReplica : nameOfId(topology, id))),
     );
     yield* runRequest({ ...start, plan, request: requestOf(asked, topology) }, context);
   });

@@ -13,7 +13,7 @@ import {
   refuseRisks,
   whyUnsteady,
 } from '../../cluster/checks/restart-risks.ts';
-import { curesOf } from '../../cluster/findings/diagnosis.ts';
+import { directRemediesOf } from '../../cluster/findings/diagnosis.ts';
 import {
   type ClusterNode,
   inOrder,
@@ -73,12 +73,14 @@ function refuseUnsteady(topology: Topology): void {
   const reason = whyUnsteady(topology);
   if (reason === undefined) return;
   const blocking = blockingFindings(topology).slice(0, 1);
-  const cures = curesOf(blocking);
+  const directRemedies = directRemediesOf(blocking);
   throw new TribError('unsafe', '*** Please fix your cluster problems before restarting nodes', {
     reason: blocking.length > 0 ? 'cluster-unhealthy' : 'cluster-unsettled',
     hint: [
       asState(`${reason}.`),
-      ...(cures.length > 0 ? cures : [say`See ${advice`trib check ${seedsOf(topology)}`}.`]),
+      ...(directRemedies.length > 0
+        ? directRemedies
+        : [say`See ${advice`trib check ${seedsOf(topology)}`}.`]),
     ],
   });
 }

@@ -12,7 +12,7 @@ import { Scope } from '../../transfer/live/scope.ts';
 import { isZeroOpen, judgeZero, type TypedUrls } from '../../transfer/live/slash-zero.ts';
 import { compareBackup } from '../verify/compare-backup.ts';
 import { Findings } from '../verify/findings.ts';
-import { Reading } from '../verify/reading.ts';
+import { ComparisonReader } from '../verify/reading.ts';
 
 type Restoring = Context<SeededOptions & Selection & TypedUrls>;
 
@@ -52,7 +52,7 @@ async function hasForeignKeys(files: readonly FoundFile[], db: number, context: 
   const target = await openDataSet(context.options.seeds, context, forReading(context.pool), undefined, db);
   try {
     const [scope, foreign] = [new Scope({ fromDb: db, toDb: db }), new ForeignKeys()];
-    const reading = new Reading([target], scope, { ...context, emit: () => {} });
+    const reading = new ComparisonReader([target], scope, { ...context, emit: () => {} });
     await compareBackup(files, { target, scope }, foreign, reading);
     return foreign.exist;
   } finally {

@@ -17,7 +17,7 @@ import { type AdvisedCommand, advice, asAlternative, say, withFlag } from '../..
 import { TribError } from '../../core/errors.ts';
 import { quotedInput } from '../../core/secrets.ts';
 import { shortList } from '../../core/short-list.ts';
-import { type Start, takeUpEarlier } from '../../engine/requests/resume-earlier.ts';
+import { resumeEarlier, type Start } from '../../engine/requests/resume-earlier.ts';
 import { runRequest } from '../../engine/requests/run-request.ts';
 import { surveySettled } from '../../engine/settle.ts';
 import { type WaitForNodesOptions, waitForNodes } from '../../engine/wait-for-nodes.ts';
@@ -31,8 +31,8 @@ import { idsOf } from '../../plan/steps/step-kind.ts';
 import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
 import { findForgotten } from '../../survey/forgotten.ts';
 import { atAddress, nodeNamed, nodesNamed, withNamedNode } from '../../survey/named-node.ts';
-import { surveyNewcomer, withoutCopiedLibraries, withoutTracesOf } from '../add-node/joining-node.ts';
-import type { Newcomer } from '../add-node/plan.ts';
+import { surveyJoiningNode, withoutCopiedLibraries, withoutTracesOf } from '../add-node/joining-node.ts';
+import type { JoiningNode } from '../add-node/plan.ts';
 import { risksOf } from '../del-node/plan.ts';
 import { planScale } from './plan.ts';
 
@@ -59,7 +59,7 @@ export function scale(options: ScaleOptions): AsyncGenerator<TribEvent, void> {
     await waitForNodes(add, context);
     const found = withZones(await surveySettled(context, options.seeds), zones);
     yield { type: 'surveyed', topology: found };
-    const start = yield* takeUpEarlier(found, context);
+    const start = yield* resumeEarlier(found, context);
     if ('type' in start) return void (yield start);
     const { projected: surveyed, earlier } = start;
     refuseNoCluster(surveyed);
@@ -106,10 +106,10 @@ async function surveyAdded(
   context: Context,
   { projected: topology, earlier }: Start,
   addresses: readonly Address[],
-): Promise<Newcomer[]> {
+): Promise<JoiningNode[]> {
   const { pool } = context;
   const asking = addresses.map((address) =>
-    surveyNewcomer(context, topology, address).catch(async (error: unknown) => {
+    surveyJoiningNode(context, topology, address).catch(async (error: unknown) => {
       if (!isTemporary(error) || (await atAddress(pool, topology.nodes, address)).length === 0) throw error;
       throw new TribError(error.code, error.text, {
         ...error.asCause,
@@ -134,10 +134,10 @@ async function surveyAdded(
 
 /** Yields warnings. Throws a TribError ("usage") if nodes are to join, and the zones leave out a node. */
 function* withTheirZones(
-  added: readonly Newcomer[],
+  added: readonly JoiningNode[],
   cluster: Topology,
   zones: Zones | undefined,
-): Generator<TribEvent, Newcomer[]> {
+): Generator<TribEvent, JoiningNode[]> {
   const joining = added.flatMap(({ node }) => (nodeById(cluster, node.id) ? [] : node));
   if (joining.length > 0) {
     const nodes = [...joining, ...cluster.nodes];

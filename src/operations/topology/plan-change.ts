@@ -18,7 +18,7 @@ import { type NodeRef, refTo, type Step } from '../../plan/plan.ts';
 import { inSafeOrder } from '../../plan/replica-order.ts';
 import { moveStep, type Transfer } from '../../plan/steps/move-slots.ts';
 import { type Replicate, replicateStep } from '../../plan/steps/replicate.ts';
-import { functionSteps, type Newcomer, refuseNewcomer } from '../add-node/plan.ts';
+import { functionSteps, type JoiningNode, refuseJoiningNode } from '../add-node/plan.ts';
 import { leavingTogether, refuseLoss } from '../del-node/plan.ts';
 import { failoverStep } from '../failover/plan.ts';
 import { refuseUselessWeights } from '../rebalance/plan.ts';
@@ -27,7 +27,7 @@ import type { Roster } from './plan-roster.ts';
 /** Nodes that it does not name stay as they are. */
 export interface Change extends Pick<Roster, 'masterIds' | 'failovers' | 'released' | 'holders'> {
   readonly cluster: Topology;
-  readonly newcomers: readonly Newcomer[];
+  readonly joiningNodes: readonly JoiningNode[];
   readonly replicas: readonly ReplicaPlace<ClusterNode>[];
   readonly leaving: readonly ClusterNode[];
   /** No slot moves while all masters are this close to their share. */
@@ -39,16 +39,16 @@ export interface Change extends Pick<Roster, 'masterIds' | 'failovers' | 'releas
 /** Empty if nothing differs. Throws a TribError ("unsafe") if a new node is not empty or the cluster has a problem. */
 export function stepsOfChange(change: Change): Step[] {
   const { cluster, leaving } = change;
-  const joining = change.newcomers.filter(({ node }) => nodeById(cluster, node.id) === undefined);
-  for (const newcomer of joining) refuseNewcomer(cluster, newcomer);
+  const joining = change.joiningNodes.filter(({ node }) => nodeById(cluster, node.id) === undefined);
+  for (const joiningNode of joining) refuseJoiningNode(cluster, joiningNode);
   for (const node of leaving) refuseLoss(cluster, node, true);
   refuseUselessWeights(change.holders);
   const { transfers } = balance(change.holders, change.thresholdPercent, undefined);
   const holders = change.holders.flatMap(({ node }) => nodeById(cluster, node.id) ?? []);
   refuseTransfers(cluster, transfers, holders, change.doing);
   const staying = answeringNodes(cluster).filter(({ id }) => !leaving.some((node) => node.id === id));
-  const newcomers = joining.map(({ node }) => node);
-  const all = [...staying, ...newcomers].map(refTo);
+  const joiningNodes = joining.map(({ node }) => node);
+  const all = [...staying, ...joiningNodes].map(refTo);
   const waitForAll: Step = { kind: 'wait-agreement', nodes: all, roles: true };
   const replicas = replicaSteps(change, transfers);
   const first = firstReplicas(replicas, cluster, transfers);
@@ -61,7 +61,7 @@ export function stepsOfChange(change: Change): Step[] {
   );
   const losesMaster = ({ masterId }: ClusterNode): boolean =>
     demoted.some(({ node }) => node.id === masterId);
-  const leave = (nodes: readonly ClusterNode[]): Step[] => leavingTogether(cluster, nodes, newcomers);
+  const leave = (nodes: readonly ClusterNode[]): Step[] => leavingTogether(cluster, nodes, joiningNodes);
   const work: Step[][] = [
     joinSteps(change, all),
     change.failovers.map(({ replica, master }) => failoverStep(replica, master, 'manual')),
@@ -91,15 +91,15 @@ export function stepsOfChange(change: Change): Step[] {
 
 /** Adds new nodes, and releases replicas that become additional masters. */
 function joinSteps(change: Change, all: readonly NodeRef[]): Step[] {
-  const { cluster, newcomers } = change;
+  const { cluster, joiningNodes } = change;
   const members = answeringNodes(cluster);
-  const joining = newcomers.filter(({ node }) => nodeById(cluster, node.id) === undefined);
+  const joining = joiningNodes.filter(({ node }) => nodeById(cluster, node.id) === undefined);
   if (joining.length === 0 && change.released.length === 0) return [];
   return [
     // A replica gets functions from its master.
     ...joining
       .filter(({ node }) => change.masterIds.has(node.id))
-      .flatMap((newcomer) => functionSteps({ ...cluster, nodes: inOrder(cluster) }, newcomer)),
+      .flatMap((joiningNode) => functionSteps({ ...cluster, nodes: inOrder(cluster) }, joiningNode)),
     ...change.released.map((node): Step => {
       const others = members.filter(({ id }) => id !== node.id).map(refTo);
       return { kind: 'release', node: refTo(node), members: others };
@@ -114,7 +114,7 @@ function joinSteps(change: Change, all: readonly NodeRef[]): Step[] {
  * would fail.
  */
 function servingSteps(change: Change, transfers: readonly Transfer[]): Step[] {
-  const fresh = [...change.newcomers.map(({ node }) => node), ...change.released].filter(({ id }) =>
+  const fresh = [...change.joiningNodes.map(({ node }) => node), ...change.released].filter(({ id }) =>
     transfers.some(({ target }) => target.id === id),
   );
   return fresh.length === 0 ? [] : [{ kind: 'wait-serving', nodes: fresh.map(refTo) }];

@@ -19,7 +19,7 @@ import type { ReplicaPlace } from '../../cluster/placement/new-cluster.ts';
 import type { TribError } from '../../core/errors.ts';
 import type { Weighted } from '../../plan/balance.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
-import type { Newcomer } from '../add-node/plan.ts';
+import type { JoiningNode } from '../add-node/plan.ts';
 
 export interface Unreached extends Silence {
   readonly failure?: TribError;
@@ -30,7 +30,7 @@ export interface Found {
   /** The cluster to which some of the nodes belong; undefined if none of them has slots. */
   readonly cluster: Topology | undefined;
   /** Nodes that answer but are not in the cluster. */
-  readonly newcomers: readonly Newcomer[];
+  readonly joiningNodes: readonly JoiningNode[];
   /** Addresses that do not answer and are not in the cluster. */
   readonly silences: readonly Unreached[];
   /** Node IDs by the address in the layout. */
@@ -111,10 +111,10 @@ function drained(
     .map((node) => ({ node, weight: 0 }));
 }
 
-function clusterNodeOf(node: LayoutNode, { cluster, newcomers, ids }: Found): ClusterNode | undefined {
+function clusterNodeOf(node: LayoutNode, { cluster, joiningNodes, ids }: Found): ClusterNode | undefined {
   const id = ids.get(formatAddress(node.address));
   const known = cluster === undefined || id === undefined ? undefined : nodeById(cluster, id);
-  return known ?? newcomers.find((newcomer) => newcomer.node.id === id)?.node;
+  return known ?? joiningNodes.find((joiningNode) => joiningNode.node.id === id)?.node;
 }
 
 function presentOf(own: ClusterNode, layout: Layout, nodeOf: Roster['nodeOf']): Present {

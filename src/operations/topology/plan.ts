@@ -39,7 +39,7 @@ export function planApplyLayout(found: FoundCluster, request: ApplyLayoutRequest
   const steps = stepsOfChange({
     ...roster,
     cluster,
-    newcomers: found.newcomers,
+    joiningNodes: found.joiningNodes,
     replicas: replicasIn(roster),
     leaving: request.prune ? roster.extras : [],
     thresholdPercent: request.isUnderWay ? 0 : layoutThresholdPercent,

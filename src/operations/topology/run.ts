@@ -12,7 +12,7 @@ import type { OperationOptions } from '../../context/options.ts';
 import { joinText, orWithFlag } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
 import type { Start } from '../../engine/requests/resume-earlier.ts';
-import { hasMovedPart, takeUpEarlier } from '../../engine/requests/resume-earlier.ts';
+import { hasMovedPart, resumeEarlier } from '../../engine/requests/resume-earlier.ts';
 import { runRequest, runWithEarlier } from '../../engine/requests/run-request.ts';
 import { waitForNodes } from '../../engine/wait-for-nodes.ts';
 import { withContext } from '../../engine/with-context.ts';
@@ -25,7 +25,7 @@ import { needsNewId } from '../../plan/steps/release.ts';
 import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
 import { surveyEach } from '../../survey/survey.ts';
 import { withoutTracesOf } from '../add-node/joining-node.ts';
-import { takeUpCreate } from '../create/earlier.ts';
+import { resumeCreate } from '../create/earlier.ts';
 import type { CreateContext } from '../create/execute.ts';
 import { runCreatePlan } from '../create/execute.ts';
 import { createIfMissing } from '../create/if-missing.ts';
@@ -84,7 +84,7 @@ export function createFrom(options: CreateFromOptions): AsyncGenerator<TribEvent
     if (options.reset === true) return yield* createAnew(wanted, context);
     // The comparison below is for nodes that have met, and reports those that do not answer.
     const each = await surveyEach(context.pool, wanted.addresses).catch(ifFailed(undefined));
-    const start = each && (yield* takeUpCreate(each, wanted.request, context));
+    const start = each && (yield* resumeCreate(each, wanted.request, context));
     if (start !== undefined && 'type' in start) return void (yield start);
     if (each !== undefined && each.nodes.length > 1 && each.nodes.every(isAlone)) refuseAnyUsed(each, wanted);
     const found = await surveyLayout(context, layout);
@@ -116,7 +116,7 @@ export function applyLayout(options: ApplyLayoutOptions): AsyncGenerator<TribEve
     const found = yield* surveyUnlessHalfMade(layout, context);
     if ('type' in found) return void (yield found);
     if (found.cluster !== undefined) yield* compare(layout, found, prune);
-    const start = yield* takeUpEarlier(found.cluster ?? apart(found), context);
+    const start = yield* resumeEarlier(found.cluster ?? apart(found), context);
     if ('type' in start) return void (yield start);
     if (found.cluster !== undefined) return yield* change(found, start, context);
     yield* make(found, { ...context, options: { ...context.options, zones: layout } });
@@ -132,10 +132,10 @@ async function* change(
   const { layout, prune = false, moveOptions = defaultMoveOptions } = context.options;
   let { projected: cluster, earlier } = start;
   const request = { layout, prune, options: moveOptions, isUnderWay: hasMovedPart(start) };
-  const newcomers = await Promise.all(
-    found.newcomers.map(async (one) => withoutTracesOf(earlier?.saved, context.pool, cluster, one)),
+  const joiningNodes = await Promise.all(
+    found.joiningNodes.map(async (one) => withoutTracesOf(earlier?.saved, context.pool, cluster, one)),
   );
-  let plan = planApplyLayout({ ...found, cluster, newcomers }, request);
+  let plan = planApplyLayout({ ...found, cluster, joiningNodes }, request);
   const renewal = planRenewal(plan, cluster);
   if (renewal !== undefined && context.options.appliesLater === true) throw cannotSave(renewal);
   if (renewal !== undefined) yield renewalNote(renewal);
@@ -171,7 +171,7 @@ async function* surveyUnlessHalfMade(
     return await surveyLayout(context, layout);
   } catch (error) {
     if (!(error instanceof SeveralClusters)) throw error;
-    const start = yield* takeUpEarlier(await surveyEach(context.pool, addressesIn(layout)), context);
+    const start = yield* resumeEarlier(await surveyEach(context.pool, addressesIn(layout)), context);
     if ('type' in start) return start;
     throw error;
   }
@@ -245,7 +245,7 @@ function rolesOf(layout: Layout, found: Found): Pick<Roster, 'holders'> & Pick<C
 function castOf(layout: Layout, nodes: readonly ClusterNode[], request: CreateRequest): Cast {
   const { holders, replicas } = rolesOf(layout, {
     cluster: undefined,
-    newcomers: nodes.map((node) => ({ node: { ...node, slots: [], slotCount: 0 }, libraries: 0 })),
+    joiningNodes: nodes.map((node) => ({ node: { ...node, slots: [], slotCount: 0 }, libraries: 0 })),
     silences: [],
     ids: new Map(nodes.map(({ address, id }) => [formatAddress(address), id])),
   });
@@ -261,7 +261,7 @@ function addressesIn({ nodes }: Layout): Address[] {
 }
 
 /** The topology of nodes that are not in a cluster yet. */
-function apart({ newcomers }: Found): Topology {
-  const views = newcomers.flatMap(({ node }) => viewsOf({ seed: node.address, nodes: [node] }));
+function apart({ joiningNodes }: Found): Topology {
+  const views = joiningNodes.flatMap(({ node }) => viewsOf({ seed: node.address, nodes: [node] }));
   return mergeViews(views[0]?.address ?? { host: '', port: 0 }, views);
 }

@@ -17,7 +17,7 @@ import { refuseSameIds } from '../../plan/same-ids.ts';
 import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
 import { findNodeAt } from '../../survey/ask-node.ts';
 import { atAddress } from '../../survey/named-node.ts';
-import { newcomerOf } from '../add-node/joining-node.ts';
+import { joiningNodeOf } from '../add-node/joining-node.ts';
 import type { Found, Unreached } from './plan-roster.ts';
 
 /** Reports nodes that have slots but do not all know each other, as after an interrupted creation. */
@@ -38,10 +38,10 @@ export async function surveyLayout(context: Context, { nodes }: Layout): Promise
   refuseSeveral(serving);
   const seeds = serving[0]?.map(({ address }) => address);
   const cluster = seeds && (await surveySettled(context, seeds, { parts: { settings: true } }));
-  const newcomers = await Promise.all(
+  const joiningNodes = await Promise.all(
     views
       .filter(({ id }) => cluster?.nodes.some((node) => node.id === id) !== true)
-      .map((view) => newcomerOf(pool, view)),
+      .map((view) => joiningNodeOf(pool, view)),
   );
   const ids = new Map(views.map(({ address, id }) => [formatAddress(address), id]));
   const away: Unreached[] = [];
@@ -50,7 +50,7 @@ export async function surveyLayout(context: Context, { nodes }: Layout): Promise
     if (known === undefined) away.push(silence);
     else ids.set(formatAddress(silence.address), known.id);
   }
-  return { cluster, newcomers, silences: away, ids };
+  return { cluster, joiningNodes, silences: away, ids };
 }
 
 async function ask(pool: ClientPool, { host, port }: Address): Promise<NodeView | Unreached> {

@@ -10,7 +10,7 @@ import { type ReadKey, readKeys } from '../../transfer/live/read-keys.ts';
 import { nameOfKey } from '../../transfer/live/scope.ts';
 import { orOtherRules, withOtherSavedRules } from './compare-rules.ts';
 import type { Findings } from './findings.ts';
-import type { Reading } from './reading.ts';
+import type { ComparisonReader } from './reading.ts';
 
 /** A file has the keys of one master, so several files keep several masters busy. */
 const filesAtOnce = 3;
@@ -20,7 +20,7 @@ export async function compareBackup(
   files: readonly FoundFile[],
   { target, scope }: Omit<Ends, 'source'>,
   findings: Findings,
-  reading: Reading,
+  reading: ComparisonReader,
 ): Promise<void> {
   const total = files.reduce((sum, { keys, otherKeys }) => sum + keys + otherKeys, 0);
   const inFiles = new KeyChecksums(total);

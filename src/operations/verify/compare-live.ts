@@ -8,7 +8,7 @@ import { clockToleranceMs } from '../../transfer/clock-warnings.ts';
 import type { CopyDifference } from '../../transfer/copy-difference.ts';
 import {
   absentFrom,
-  portionsOf,
+  keyGroupsOf,
   type ReadKey,
   readKeys,
   type SizedKey,
@@ -19,7 +19,7 @@ import { inDataSet, rulesFrom } from '../../transfer/series/read-rules.ts';
 import type { Entry } from '../../transfer/write/entries.ts';
 import { orOtherRules, withOtherRules } from './compare-rules.ts';
 import type { Findings } from './findings.ts';
-import type { Reading } from './reading.ts';
+import type { ComparisonReader } from './reading.ts';
 
 const maxSuspects = 20_000;
 const keysAtOnce = 1000;
@@ -39,7 +39,7 @@ export async function compareLive(
   ends: Ends,
   maxLagMs: number,
   findings: Findings,
-  reading: Reading,
+  reading: ComparisonReader,
 ): Promise<void> {
   const { source, target } = ends;
   const { clock } = source.pool;
@@ -47,15 +47,15 @@ export async function compareLive(
   /** Returns the keys that differ now. */
   const compare = async (keys: readonly (SizedKey & Partial<Suspect>)[]): Promise<Suspect[]> => {
     const differing: Suspect[] = [];
-    for (const portion of portionsOf(keys, keysAtOnce)) {
+    for (const keyGroup of keyGroupsOf(keys, keysAtOnce)) {
       const [onSource, onTarget] = await reading.retry(() =>
-        Promise.all([readKeys(source, portion), readKeys(target, portion)]),
+        Promise.all([readKeys(source, keyGroup), readKeys(target, keyGroup)]),
       );
       const series = onSource.filter((from, index) => isSeries(from) && isSeries(onTarget[index] as ReadKey));
       const otherRules = await reading.retry(async () =>
         withOtherRules(series, await rulesFrom(inDataSet(source), series), ends),
       );
-      for (const [index, key] of portion.entries()) {
+      for (const [index, key] of keyGroup.entries()) {
         const [from, to] = [onSource[index] as ReadKey, onTarget[index] as ReadKey];
         const nowMs = commonTime(source.nowMsOn(from.moment.address), target.nowMsOn(to.moment.address));
         const kind = orOtherRules(findings.differenceBetween(from, to, nowMs), key, otherRules);

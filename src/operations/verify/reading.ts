@@ -10,7 +10,7 @@ import type { KeyName } from '../../transfer/write/entries.ts';
 
 const reportEveryMs = 100;
 
-export class Reading {
+export class ComparisonReader {
   readonly #sets: readonly DataSet[];
   readonly #scope: Scope;
   readonly #context: Context;

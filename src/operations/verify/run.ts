@@ -39,7 +39,7 @@ import { compareBackup } from './compare-backup.ts';
 import { compareLive } from './compare-live.ts';
 import { Findings } from './findings.ts';
 import { compareIndexes } from './indexes.ts';
-import { Reading } from './reading.ts';
+import { ComparisonReader } from './reading.ts';
 
 export interface VerifyOptions extends TargetOptions, Selection, Pick<SourceAddress, 'fromMaster'> {
   /** Nodes of a cluster, a server or Sentinels; or the folder of a backup. */
@@ -116,7 +116,7 @@ async function withSource(
   context: Context<VerifyOptions>,
 ): Promise<ComparedWith> {
   const { maxLagMs = defaultMaxLagMs, functions = true } = context.options;
-  const reading = new Reading([ends.target, ends.source], ends.scope, context);
+  const reading = new ComparisonReader([ends.target, ends.source], ends.scope, context);
   warnOf(
     [emptyDatabase(context.options.fromDb, ends.source.realDatabases, 'the source') ?? []].flat(),
     context,
@@ -201,7 +201,7 @@ async function withBackup(
     findings.hasKeys = choice.hasKeys || ends.target.realDatabases.length > 0;
     warnOf([choice.emptyDatabase ?? []].flat(), context);
     warnOf(clockWarnings(ends.target.clocks, 'the target'), context);
-    const reading = new Reading([ends.target], ends.scope, context);
+    const reading = new ComparisonReader([ends.target], ends.scope, context);
     if (context.options.functions !== false)
       addLibraries(await reading.retry(() => compareLibraries(librariesIn(files), ends)), findings);
     warnOf(await reading.retry(() => askLeftOut(files, ends.target.shards, ends.target.pool)), context);

@@ -20,9 +20,9 @@ export interface Reading extends Cut {
 }
 
 /** The INFO of a server, or anything that has its run ID. Undefined if it does not answer. */
-type Run = InfoFields | { readonly runId?: string | undefined } | undefined;
+type HasRunId = InfoFields | { readonly runId?: string | undefined } | undefined;
 
-export function runIdOf(run: Run): string | undefined {
+export function runIdOf(run: HasRunId): string | undefined {
   return run !== undefined && 'get' in run ? run.get('run_id') : run?.runId;
 }
 
@@ -51,12 +51,12 @@ export function readingOf(info: InfoFields, runId = runIdOf(info) ?? ''): Readin
 }
 
 /** False also if one of them is unknown. */
-export function isSameRun(one: Run, other: Run): boolean {
+export function isSameRun(one: HasRunId, other: HasRunId): boolean {
   return one !== undefined && other !== undefined && (runIdOf(one) ?? '') === (runIdOf(other) ?? '');
 }
 
 /** False also if one of them is unknown. */
-export function hasRestarted(before: Run, now: Run): boolean {
+export function hasRestarted(before: HasRunId, now: HasRunId): boolean {
   return Boolean(runIdOf(before) && runIdOf(now)) && !isSameRun(before, now);
 }
 

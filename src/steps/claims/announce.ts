@@ -2,7 +2,7 @@
 
 import { asFailure } from '../../client/command.ts';
 import type { NodeClient } from '../../client/node-client.ts';
-import type { Outcome, StepContext } from '../../context/context.ts';
+import type { StepContext, StepOutcome } from '../../context/context.ts';
 import { type Attempt, poll } from '../../core/poll.ts';
 import { setSlots } from '../../move/protocol.ts';
 import { sendAll } from '../../move/slot-commands.ts';
@@ -24,14 +24,14 @@ const epochTimeoutMs = 10_000;
 const pauseMs = 25;
 
 /** A node that cannot be notified does not fail the step: a later step checks whether all agree. */
-export async function announceSlots(step: AnnounceSlots, context: StepContext): Promise<Outcome> {
+export async function announceSlots(step: AnnounceSlots, context: StepContext): Promise<StepOutcome> {
   const { owner, slots, nodes } = step;
   const own = await fetchOwnNode(context.pool.at(owner));
   const owned = SlotSet.fromRanges(own?.slots ?? []);
   const announced = [...SlotSet.fromRanges(slots)].filter((slot) => owned.has(slot));
   if (own === undefined || announced.length === 0) return 'already';
   const outcomes = await Promise.all(
-    nodes.map(async (node): Promise<Outcome> => {
+    nodes.map(async (node): Promise<StepOutcome> => {
       try {
         return await announceTo(node, { owner, slots: announced, epoch: own.configEpoch }, context);
       } catch (error) {
@@ -50,10 +50,10 @@ interface Claim {
   readonly epoch: number;
 }
 
-async function announceTo(node: NodeRef, claim: Claim, context: StepContext): Promise<Outcome> {
+async function announceTo(node: NodeRef, claim: Claim, context: StepContext): Promise<StepOutcome> {
   const { pool, clock } = context;
   let nudged = false;
-  const announce = async ({ count, elapsedMs }: Attempt): Promise<Outcome | undefined> => {
+  const announce = async ({ count, elapsedMs }: Attempt): Promise<StepOutcome | undefined> => {
     const lines = await fetchNodes(pool.at(node));
     const seen = lines.find(({ id }) => id === claim.owner.id);
     const isKnown = await notify(pool.at(node), claim, lines, seen, elapsedMs > busTimeoutMs);

@@ -8,7 +8,7 @@
 
 import type { Command } from '../../client/command.ts';
 import type { NodeClient } from '../../client/node-client.ts';
-import { joinLimits, type Outcome, type StepContext } from '../../context/context.ts';
+import { joinLimits, type StepContext, type StepOutcome } from '../../context/context.ts';
 import { advice, say } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
 import { poll } from '../../core/poll.ts';
@@ -28,7 +28,10 @@ import { fetchNodes, fetchOwnNode } from '../../survey/cluster-nodes.ts';
  * Takes the slots with an epoch that wins. The last slot is taken like an imported one, which makes the node
  * broadcast its slots at once.
  */
-export async function takeSlots({ node, slots, target }: TakeSlots, context: StepContext): Promise<Outcome> {
+export async function takeSlots(
+  { node, slots, target }: TakeSlots,
+  context: StepContext,
+): Promise<StepOutcome> {
   const { pool } = context;
   const client = pool.at(node);
   const lines = await fetchNodes(client);
@@ -105,7 +108,7 @@ async function untilPonged(client: NodeClient, otherId: string, context: StepCon
 export async function dropClaim(
   { node, owner, slots, opens }: DropClaim,
   { pool }: StepContext,
-): Promise<Outcome> {
+): Promise<StepOutcome> {
   const [loser, winner] = [pool.at(node), pool.at(owner)];
   const lines = await fetchNodes(loser);
   const own = requireMaster(lines, loser);

@@ -3,7 +3,7 @@
 import { ifFailed } from '../../client/command.ts';
 import { isFailing } from '../../cluster/model/merge.ts';
 import type { NodeView } from '../../cluster/model/topology.ts';
-import { joinLimits, type Outcome, type StepContext } from '../../context/context.ts';
+import { joinLimits, type StepContext, type StepOutcome } from '../../context/context.ts';
 import { Interrupted } from '../../core/errors.ts';
 import { poll } from '../../core/poll.ts';
 import type { NodeRef } from '../../plan/plan.ts';
@@ -20,7 +20,7 @@ import { untilHeard } from './unheard.ts';
 /** A new replica is known everywhere within half a node timeout; MEET speeds this up. */
 const knownWithinMs = 5000;
 
-export async function failover(step: Failover, context: StepContext): Promise<Outcome> {
+export async function failover(step: Failover, context: StepContext): Promise<StepOutcome> {
   const { replica, way } = step;
   const view = await askNode(context.pool, replica);
   if (isServing(view)) return 'already';

@@ -1,7 +1,7 @@
 /** Makes a new node a replica of a master, and promotes it once it has the data. */
 
 import { ifFailed } from '../../client/command.ts';
-import type { Outcome, StepContext } from '../../context/context.ts';
+import type { StepContext, StepOutcome } from '../../context/context.ts';
 import { TribError } from '../../core/errors.ts';
 import type { MoveContext } from '../../move/context.ts';
 import type { NodeRef } from '../../plan/plan.ts';
@@ -24,7 +24,7 @@ export async function takeOver(
   { node, master }: TakeOver,
   context: MoveContext,
   beforePromotion?: () => Promise<void>,
-): Promise<Outcome> {
+): Promise<StepOutcome> {
   const before = await askNode(context.pool, node);
   if (isServing(before)) return 'already';
   const joinedMs = context.clock.monotonicMs();

@@ -5,7 +5,7 @@
  */
 
 import type { NodeClient } from '../../client/node-client.ts';
-import type { Outcome, StepContext } from '../../context/context.ts';
+import type { StepContext, StepOutcome } from '../../context/context.ts';
 import { asState, joinText, orWithFlag, type Remedy, withFlag } from '../../core/advice.ts';
 import { allOrStop } from '../../core/all-ended.ts';
 import { sumOf } from '../../core/collections.ts';
@@ -33,7 +33,7 @@ const migratesAtOnce = 2;
 const scanCount = 1000;
 
 /** Throws a TribError ("unsafe") at the end if keys could not be imported, and Interrupted. */
-export async function importKeys(step: ImportKeys, context: MoveContext): Promise<Outcome> {
+export async function importKeys(step: ImportKeys, context: MoveContext): Promise<StepOutcome> {
   const { masters } = step;
   const { pool } = context;
   // The source deletes its keys, so all masters must save at the end of the run. That also covers the keys

@@ -5,7 +5,13 @@
 
 import { ifFailed } from '../../client/command.ts';
 import { describeLink, type MissingLink, missingAmong } from '../../cluster/addresses/links.ts';
-import { notReady, type Outcome, type StepContext, stillWaiting, waitFor } from '../../context/context.ts';
+import {
+  notReady,
+  type StepContext,
+  type StepOutcome,
+  stillWaiting,
+  waitFor,
+} from '../../context/context.ts';
 import { hintText, say } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
 import { warning } from '../../events/events.ts';
@@ -41,7 +47,7 @@ export interface Linking {
   readonly giveUp: (reasons: readonly string[]) => Error;
 }
 
-export function untilLinked(context: StepContext, { find, meet, giveUp }: Linking): Promise<Outcome> {
+export function untilLinked(context: StepContext, { find, meet, giveUp }: Linking): Promise<StepOutcome> {
   let nextMeetMs = 0;
   let sidecar: Sidecar | undefined;
   const hasJustStalled = watchProgress();

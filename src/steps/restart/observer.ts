@@ -12,7 +12,7 @@ import {
   replicasOf,
   type Topology,
 } from '../../cluster/model/topology.ts';
-import { type Outcome, type StepContext, uninterruptible } from '../../context/context.ts';
+import { type StepContext, type StepOutcome, uninterruptible } from '../../context/context.ts';
 import { defaultRestartTimeoutMs } from '../../context/restart-options.ts';
 import { type AdvisedCommand, advice, say, sentences, type Text } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
@@ -152,8 +152,8 @@ export class Observer {
 export async function observing(
   node: NodeRef,
   context: StepContext,
-  work: (observer: Observer) => Promise<Outcome>,
-): Promise<Outcome> {
+  work: (observer: Observer) => Promise<StepOutcome>,
+): Promise<StepOutcome> {
   const observer = new Observer(node, context);
   try {
     if (nodeById(observer.topology, node.id) !== undefined) return await work(observer);

@@ -10,7 +10,7 @@ import {
   replicasOf,
 } from '../../cluster/model/topology.ts';
 import { isElectable } from '../../cluster/placement/master-spread.ts';
-import type { Outcome, StepContext } from '../../context/context.ts';
+import type { StepContext, StepOutcome } from '../../context/context.ts';
 import { say } from '../../core/advice.ts';
 import { Interrupted, TribError } from '../../core/errors.ts';
 import { refTo } from '../../plan/plan.ts';
@@ -41,7 +41,7 @@ export async function handOver(observer: Observer): Promise<void> {
   if (successor !== undefined) await promote(successor, node, observer);
 }
 
-export function failBack(step: FailBack, context: StepContext): Promise<Outcome> {
+export function failBack(step: FailBack, context: StepContext): Promise<StepOutcome> {
   return observing(step.node, context, async (observer) => {
     await observer.until(
       (topology) => whyUnsteady(topology) ?? whyUnfit(observer.node, observer),

@@ -21,7 +21,7 @@ import {
   replicasOf,
   type Topology,
 } from '../../cluster/model/topology.ts';
-import { type Outcome, type StepContext, stillWaiting } from '../../context/context.ts';
+import { type StepContext, type StepOutcome, stillWaiting } from '../../context/context.ts';
 import { advice, joinText, orWithFlag, say } from '../../core/advice.ts';
 import { counted } from '../../core/counted.ts';
 import { formatDuration } from '../../core/duration.ts';
@@ -40,7 +40,7 @@ import { askNodeSetup, refuseOtherSetup } from './unsaved-setup.ts';
 /** The cluster may promote a node again right after it has handed over. */
 const maxHandOvers = 3;
 
-export function restart(step: Restart, context: StepContext): Promise<Outcome> {
+export function restart(step: Restart, context: StepContext): Promise<StepOutcome> {
   return observing(step.node, context, async (observer) => {
     await untilEarlierOrdersEnd(step, observer);
     const isLone =

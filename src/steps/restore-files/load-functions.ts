@@ -1,7 +1,7 @@
 /** Loads the function libraries of a backup into every master that lacks them. */
 
 import { readItems, refuseChanged } from '../../backup/validate.ts';
-import type { Outcome, StepContext } from '../../context/context.ts';
+import type { StepContext, StepOutcome } from '../../context/context.ts';
 import { withFlag } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
 import { type LoadFunctions, librariesIn } from '../../plan/steps/restore-files.ts';
@@ -12,7 +12,7 @@ import { librariesOf } from '../../survey/libraries.ts';
 export async function loadFunctions(
   { files, masters }: LoadFunctions,
   context: StepContext,
-): Promise<Outcome> {
+): Promise<StepOutcome> {
   const found: { file: string; functions: readonly string[] }[] = [];
   for (const verified of files) {
     await refuseChanged(verified);

@@ -5,7 +5,7 @@
 
 import { describedFile } from '../../backup/list-files.ts';
 import { readKeysOf, refuseChanged } from '../../backup/validate.ts';
-import type { Outcome, StepContext } from '../../context/context.ts';
+import type { StepContext, StepOutcome } from '../../context/context.ts';
 import { asState, joinText, orWithFlag, type Remedy, say } from '../../core/advice.ts';
 import { allEnded } from '../../core/all-ended.ts';
 import { sumOf } from '../../core/collections.ts';
@@ -34,7 +34,7 @@ const progressEveryMs = 100;
  * Throws Interrupted, or a TribError at the end: "unsafe" if keys exist with other values, "failed" if the cluster has
  * only rejected values.
  */
-export async function restoreFiles(step: RestoreFiles, context: StepContext): Promise<Outcome> {
+export async function restoreFiles(step: RestoreFiles, context: StepContext): Promise<StepOutcome> {
   const { files: planned, masters } = step;
   const scope = new Scope(selectionOfStep(step));
   for (const file of planned) await refuseChanged(file);

@@ -97,7 +97,7 @@ export async function sentinelFailover(
   throw new TribError('failed', 'The failover is done, but a replica-priority is not as it was; see above.');
 }
 
-interface Outcome {
+interface FailoverResult {
   readonly name: string;
   /** All Sentinels, because the one that led the failover may have stalled since. */
   readonly seeds: readonly Address[];
@@ -110,7 +110,7 @@ interface Outcome {
  * Waits until all Sentinels know the new master, and all replicas follow it. Returns the new master. An interruption
  * does not end this.
  */
-async function untilAgreed(outcome: Outcome, context: StepContext): Promise<Server> {
+async function untilAgreed(outcome: FailoverResult, context: StepContext): Promise<Server> {
   let workers: Worker[] = [];
   let master!: Server | string;
   const wait = new DataWait(
@@ -138,7 +138,7 @@ async function untilAgreed(outcome: Outcome, context: StepContext): Promise<Serv
 /** Returns the new master, or what is still missing. */
 function settledMaster(
   group: Group,
-  { name, successor, broken }: Outcome,
+  { name, successor, broken }: FailoverResult,
   { emit }: StepContext,
 ): Server | string {
   const unaware = watchersOf(group, name).filter(({ view }) => !sameAddress(view.address, successor));

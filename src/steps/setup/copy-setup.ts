@@ -10,15 +10,15 @@ import type { CopySetup } from '../../plan/steps/copy-setup.ts';
 import { nameOfRef } from '../../plan/steps/step-kind.ts';
 import { canRewrite, whyNoRewrite } from '../../protocol/text/server-bugs.ts';
 import { askRewrite } from '../../survey/rewrite-risk.ts';
-import { askSetup, partsForNewcomer } from '../../survey/setups.ts';
+import { askSetup, partsForJoiningNode } from '../../survey/setups.ts';
 import { changeAllOrNone, saveAll } from './all-or-none.ts';
 import { changesOf, roleCopies } from './copy-users.ts';
 import { changeOf } from './set-config.ts';
 
 export async function copySetup(step: CopySetup, context: Context): Promise<'done'> {
   const [source, target] = await Promise.all([
-    askSetup(context.pool, step.source, partsForNewcomer),
-    askSetup(context.pool, step.target, partsForNewcomer),
+    askSetup(context.pool, step.source, partsForJoiningNode),
+    askSetup(context.pool, step.target, partsForJoiningNode),
   ]);
   const usersOf = (isDefault: boolean) => step.users.filter((name) => (name === 'default') === isDefault);
   // trib needs its own user before the node has a password, and requirepass replaces the passwords of the default user.

@@ -11,9 +11,9 @@ import { describeLink, missingAmong } from '../../cluster/addresses/links.ts';
 import { slotDisagreement } from '../../cluster/model/readiness.ts';
 import { allAgreeAboutSlots, lineIn, type NodeView, slotSignature } from '../../cluster/model/topology.ts';
 import {
-  type Outcome,
   reportingWait,
   type StepContext,
+  type StepOutcome,
   stillWaiting,
   watchElection,
 } from '../../context/context.ts';
@@ -35,7 +35,7 @@ import { askFailedIds } from '../../survey/presence.ts';
 const nudgeAfterMs = 30;
 const nudgePauseMs = 400;
 
-export async function waitAgreement(step: WaitAgreement, context: StepContext): Promise<Outcome> {
+export async function waitAgreement(step: WaitAgreement, context: StepContext): Promise<StepOutcome> {
   let nextNudgeMs = nudgeAfterMs;
   let nudged = false;
   // Most releases do not show their view while they load.

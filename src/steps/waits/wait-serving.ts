@@ -7,7 +7,7 @@
 
 import { refusals } from '../../cluster/model/readiness.ts';
 import type { NodeView } from '../../cluster/model/topology.ts';
-import { type Outcome, type StepContext, waitFor } from '../../context/context.ts';
+import { type StepContext, type StepOutcome, waitFor } from '../../context/context.ts';
 import { advice, say } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
 import type { WaitServing } from '../../plan/plan.ts';
@@ -15,7 +15,7 @@ import { formatAddress } from '../../protocol/text/addresses.ts';
 import { tryAskNodes } from '../../survey/ask-node.ts';
 import { untilListed } from './until-listed.ts';
 
-export async function waitServing({ nodes }: WaitServing, context: StepContext): Promise<Outcome> {
+export async function waitServing({ nodes }: WaitServing, context: StepContext): Promise<StepOutcome> {
   const giveUp = (reason: string) =>
     new TribError('timeout', `The cluster was created, but ${reason}.`, {
       hint: say`To wait until it is available, use ${advice`trib wait`}.`,

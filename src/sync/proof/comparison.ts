@@ -5,8 +5,8 @@ import type { DataSet } from '../../transfer/live/data-set.ts';
 import { KeyLister } from '../../transfer/live/list-keys.ts';
 import {
   absentFrom,
+  keyGroupsOf,
   maxDumpBytes,
-  portionsOf,
   readKeys,
   type SizedKey,
   sizesOf,
@@ -23,29 +23,29 @@ export interface Compared extends KeyName {
 
 const keysAtOnce = 1000;
 
-/** Yields portions that fit into memory. Throws a TribError. */
+/** Yields groups of keys that fit into memory. Throws a TribError. */
 export async function* compareKeys(ends: Ends, names: readonly KeyName[]): AsyncGenerator<Compared[], void> {
   const [onSource, onTarget] = await Promise.all([sizesOf(ends.source, names), sizesOf(ends.target, names)]);
   const keys = onTarget.map((key, index) => {
     const sizes = [key.bytes, onSource[index]?.bytes];
     return { ...key, bytes: sizes.includes(undefined) ? undefined : Math.max(...(sizes as number[])), sizes };
   });
-  for (const portion of portionsOf(keys, keysAtOnce)) {
+  for (const keyGroup of keyGroupsOf(keys, keysAtOnce)) {
     const read = (data: DataSet, side: number) =>
       readUnlessHuge(
         data,
-        portion.map(({ db, key, sizes }) => ({ db, key, bytes: sizes[side] })),
+        keyGroup.map(({ db, key, sizes }) => ({ db, key, bytes: sizes[side] })),
       );
     const [copies, originals] = await Promise.all([read(ends.target, 0), read(ends.source, 1)]);
     const { nowMs } = ends.target;
-    yield portion.map(({ db, key }, index) => {
+    yield keyGroup.map(({ db, key }, index) => {
       const copy = copies[index];
       return { db, key, copy, change: changeTo(copy, originals[index], nowMs) };
     });
   }
 }
 
-/** DUMP of a huge key would block its master. Such a key is a portion of its own. */
+/** DUMP of a huge key would block its master. Such a key is a group of its own. */
 async function readUnlessHuge(data: DataSet, keys: readonly SizedKey[]): Promise<(Copy | undefined)[]> {
   return keys.some(({ bytes = 0 }) => bytes > maxDumpBytes) ? [undefined] : readKeys(data, keys);
 }

@@ -4,7 +4,7 @@
  */
 import { isStream } from '../../protocol/rdb/fingerprint.ts';
 import type { DataSet } from '../../transfer/live/data-set.ts';
-import { absentFrom, maxDumpBytes, portionsOf, readKeys, sizesOf } from '../../transfer/live/read-keys.ts';
+import { absentFrom, keyGroupsOf, maxDumpBytes, readKeys, sizesOf } from '../../transfer/live/read-keys.ts';
 import { idOfKey } from '../../transfer/live/scope.ts';
 import type { Entry, KeyName } from '../../transfer/write/entries.ts';
 import type { Ledger } from './ledger.ts';
@@ -106,8 +106,8 @@ export class EditedKeys {
   async #readQuiet(): Promise<[Entry[], KeyName[]]> {
     const lastMs = this.#target.pool.clock.monotonicMs() - (this.#isEnding ? 0 : quietMs);
     const quiet = [...this.#keys.values()].filter(({ editedMs }) => editedMs <= lastMs).slice(0, keysAtOnce);
-    const [portion = []] = portionsOf(await sizesOf(this.#target, quiet));
-    if (portion.some(({ bytes = 0 }) => bytes > maxDumpBytes)) return [[], portion];
-    return [await readKeys(this.#target, portion), []];
+    const [keyGroup = []] = keyGroupsOf(await sizesOf(this.#target, quiet));
+    if (keyGroup.some(({ bytes = 0 }) => bytes > maxDumpBytes)) return [[], keyGroup];
+    return [await readKeys(this.#target, keyGroup), []];
   }
 }

@@ -95,13 +95,13 @@ async function findEmptied(
 ): Promise<SourceLoss | undefined> {
   const { source } = search.ends;
   const mark = markOfFeed(state);
-  const heirs = doubtedHeirs(mark, source.shards);
-  const left = sumOf(heirs, (shard) => keysOn(source, shard));
-  if (heirs.length === 0 || left * 2 >= state.keys) return undefined;
+  const promotedReplicas = doubtedPromotions(mark, source.shards);
+  const left = sumOf(promotedReplicas, (shard) => keysOn(source, shard));
+  if (promotedReplicas.length === 0 || left * 2 >= state.keys) return undefined;
   const { losses, keys } = await compare(mark, search);
   if (keys.delete === 0) return undefined;
   search.checkpoint.noteLoss(mark);
-  const cause = `The source seems to have lost data: after a restart or failover, ${namesOf(heirs)} has ${counted(left, 'key')} instead of ${state.keys}.`;
+  const cause = `The source seems to have lost data: after a restart or failover, ${namesOf(promotedReplicas)} has ${counted(left, 'key')} instead of ${state.keys}.`;
   return { losses, cause };
 }
 
@@ -131,7 +131,7 @@ export async function movedMarks(
 }
 
 /** The present owners of the slots of `mark`; empty if one is known to have all writes up to it. */
-function doubtedHeirs(mark: TargetMark, shards: readonly Shard[]): Shard[] {
+function doubtedPromotions(mark: TargetMark, shards: readonly Shard[]): Shard[] {
   if (shards.some((shard) => hasWrites(shard, mark))) return [];
   return shards.filter(({ slots }) =>
     slots.some((a) => mark.slots.some((b) => a.first <= b.last && b.first <= a.last)),
@@ -144,17 +144,18 @@ function doubtedHeirs(mark: TargetMark, shards: readonly Shard[]): Shard[] {
  */
 export async function findSourceLoss(mark: TargetMark, search: Search): Promise<SourceLoss | undefined> {
   const { ends, checkpoint } = search;
-  const heirs = doubtedHeirs(mark, ends.source.shards);
-  if (heirs.length === 0) return undefined;
+  const promotedReplicas = doubtedPromotions(mark, ends.source.shards);
+  if (promotedReplicas.length === 0) return undefined;
   const { losses, keys } = await compare(mark, search);
-  const isOlder = mark.offset > 0 && heirs.some(({ info }) => cutOf(info)?.replicationId === mark.id);
+  const isOlder =
+    mark.offset > 0 && promotedReplicas.some(({ info }) => cutOf(info)?.replicationId === mark.id);
   const isKnown = isOlder || checkpoint.hasLoss(mark);
-  if (losses.isEmpty || (!isKnown && (await doWritesExplain(keys, mark, heirs, ends.source))))
+  if (losses.isEmpty || (!isKnown && (await doWritesExplain(keys, mark, promotedReplicas, ends.source))))
     return undefined;
   checkpoint.noteLoss(mark);
   const cause = isOlder
-    ? `The source has lost data: ${namesOf(heirs)} went back to a state from before the last copy.`
-    : `A master of the source has restarted or left, and trib cannot show that its keys are all on ${namesOf(heirs)}. If it was shut down cleanly and has loaded its latest files, clients have made these changes.`;
+    ? `The source has lost data: ${namesOf(promotedReplicas)} went back to a state from before the last copy.`
+    : `A master of the source has restarted or left, and trib cannot show that its keys are all on ${namesOf(promotedReplicas)}. If it was shut down cleanly and has loaded its latest files, clients have made these changes.`;
   return { losses, cause };
 }
 
@@ -177,16 +178,19 @@ async function compare(mark: TargetMark, { ends, signal, isExplained }: Search) 
 async function doWritesExplain(
   keys: Readonly<Record<Compared['change'], number>>,
   mark: TargetMark,
-  heirs: readonly Shard[],
+  promotedReplicas: readonly Shard[],
   source: DataSet,
 ): Promise<boolean> {
-  const all = await Promise.all(heirs.map((shard) => callsOn(source, shard)));
+  const all = await Promise.all(promotedReplicas.map((shard) => callsOn(source, shard)));
   const writes = sumOf(all, (calls) => calls?.writes ?? 0);
   const removals = sumOf(all, (calls) => calls?.removals ?? 0);
   const differing = keys.delete + keys.overwrite;
   if (writes === 0 || differing > keys.none || (keys.delete > 0 && removals === 0)) return false;
   // The same process has only failed over and back.
-  if (heirs.some(({ info }) => runIdOf(info) === mark.runId)) return true;
+  if (promotedReplicas.some(({ info }) => runIdOf(info) === mark.runId)) return true;
   // An append only file is up to date unless somebody has replaced it. A snapshot can be of any age.
-  return heirs.every(({ info }) => info.get('aof_enabled') === '1') || writes === differing + keys.return;
+  return (
+    promotedReplicas.every(({ info }) => info.get('aof_enabled') === '1') ||
+    writes === differing + keys.return
+  );
 }

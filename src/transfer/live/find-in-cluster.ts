@@ -77,7 +77,7 @@ export async function findInCluster(
   const [failure] = failures;
   if (failure === undefined) {
     const seed = formatAddress(masters[0]?.address ?? seeds[0] ?? (earlier?.nodes[0]?.address as Address));
-    // No failover will cure that.
+    // No failover will repair that.
     if (earlier === undefined && owned.size === 0 && members.length === 1)
       throw new TribError('failed', `${seed} belongs to no cluster, and has no slots.`, {
         hint: 'Check the address and its port.',

@@ -76,7 +76,8 @@ export class KeyScan {
   names(takesLines: boolean): AsyncGenerator<KeyName[] | Lines, void> {
     if (this.#filter.noTtl) return this.batches((names) => names);
     const throttle = this.#context.pace?.throttle;
-    for (const lister of this.#listers) lister.isIdle = (master) => throttle?.givesWayTo([master]) === false;
+    for (const lister of this.#listers)
+      lister.isIdle = (master) => throttle?.throttlesFor([master]) === false;
     return this.#pages(async (page) => {
       const asLines = takesLines && page.db === 0 && !page.scope.hasPatterns;
       return (asLines && plainLinesIn(page.list, page.slots)) || namesOf(page);

@@ -38,7 +38,7 @@ export async function openDataSet(
 
 async function surveyed(data: DataSet, seed: Address, context: Context): Promise<DataSet> {
   try {
-    // Waiting cures a failover, but not a missing route.
+    // Waiting helps with a failover, but not a missing route.
     const resurvey = (): Promise<unknown> =>
       data
         .survey()

@@ -31,19 +31,19 @@ export async function sizesOf(data: DataSet, names: readonly KeyName[]): Promise
   });
 }
 
-/** Splits keys into portions that can be read at once. */
-export function portionsOf<Key extends SizedKey>(keys: readonly Key[], maxKeys = keys.length): Key[][] {
-  const portions: Key[][] = [];
+/** Splits keys into groups that can be read at once. */
+export function keyGroupsOf<Key extends SizedKey>(keys: readonly Key[], maxKeys = keys.length): Key[][] {
+  const keyGroups: Key[][] = [];
   let bytes = 0;
   for (const key of keys) {
-    const last = portions.at(-1);
+    const last = keyGroups.at(-1);
     const size = key.bytes ?? assumedBytes;
     const fits = last !== undefined && last.length < maxKeys && bytes + size <= maxReadBytes;
     bytes = fits ? bytes + size : size;
     if (fits) last.push(key);
-    else portions.push([key]);
+    else keyGroups.push([key]);
   }
-  return portions;
+  return keyGroups;
 }
 
 /** Those of the keys that do not exist. */

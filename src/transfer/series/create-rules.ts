@@ -15,7 +15,7 @@ export interface Family extends KeyName {
 }
 
 /** "gap": created, but the source has dropped samples of the buckets that the rule has missed. */
-export type Outcome = 'absent' | 'present' | 'created' | 'gap';
+export type RuleOutcome = 'absent' | 'present' | 'created' | 'gap';
 
 /** The script and its commands, which the statistics of a server count one by one. */
 export const commandsOfCreating = [
@@ -132,7 +132,7 @@ export function createRules({ key, rules }: Family, catchesUp: boolean): Command
 export function rulesWith(
   { rules }: Family,
   reply: Reply | undefined,
-  ...outcomes: readonly Outcome[]
+  ...outcomes: readonly RuleOutcome[]
 ): CompactionRule[] {
-  return rules.filter((_, at) => Array.isArray(reply) && outcomes.includes(String(reply[at]) as Outcome));
+  return rules.filter((_, at) => Array.isArray(reply) && outcomes.includes(String(reply[at]) as RuleOutcome));
 }

@@ -56,7 +56,7 @@ export function stepContext(pool: ClientPool, given: Partial<MoveContext> = {}):
     journal: new Journal(),
     failovers: {
       protect: () => {},
-      deposes: async () => false,
+      demotes: async () => false,
       surveyFor: (step) =>
         survey(
           pool,

@@ -43,7 +43,7 @@ function foundWith(
   alone: readonly number[] = [],
   keyCount = 0,
 ): Found & { readonly cluster: Topology } {
-  const newcomers = alone.flatMap((number) =>
+  const joiningNodes = alone.flatMap((number) =>
     topologyOf([viewOf(number, [{ number, epoch: 0 }], { keyCount })]).nodes.map((node) => ({
       node,
       libraries: 0,
@@ -54,7 +54,7 @@ function foundWith(
   );
   return {
     cluster,
-    newcomers,
+    joiningNodes,
     silences: [],
     ids: new Map(numbers.map((number) => [`127.0.0.1:${7000 + number}`, idOf(number)])),
   };

@@ -384,7 +384,7 @@ describe('The recovery of shards', () => {
   });
 
   it('forgets the master of an adopted shard only if another ID has its address', () => {
-    const decision = { action: 'adopt', heir: nodeOf(dead, 6) } as const;
+    const decision = { action: 'adopt', promotedReplica: nodeOf(dead, 6) } as const;
     const outsiders = topologyOf([{ ...viewOf(7, [{ number: 7 }]), address: ref(3).address }]).nodes.map(
       (node) => ({ ...node, address: ref(3).address }),
     );

@@ -3,8 +3,8 @@ import { describe, expect, it } from 'vitest';
 import type { NodeView, Topology } from '../../../src/cluster/model/topology.ts';
 import {
   type AddNodeRequest,
+  type JoiningNode,
   masterFor,
-  type Newcomer,
   planAddNode,
 } from '../../../src/operations/add-node/plan.ts';
 import { planRestOfAddNode } from '../../../src/operations/add-node/plan-rest.ts';
@@ -35,11 +35,11 @@ import {
 const emptyShard = sixAnd({ number: 7 }, { number: 8, replicaOf: 7 });
 const withEmptyShard = clusterOf(emptyShard);
 const withStrayKeys = withView(withEmptyMaster, 7, { keyCount: 3 });
-const member = (topology: Topology, number: number): Newcomer => ({
+const member = (topology: Topology, number: number): JoiningNode => ({
   node: nodeOf(topology, number),
   libraries: 0,
 });
-const newcomer = (view: Partial<NodeView> = {}, number = 9): Newcomer =>
+const newcomer = (view: Partial<NodeView> = {}, number = 9): JoiningNode =>
   member(withView(clusterOf([{ number }]), number, view), number);
 const asMaster: AddNodeRequest = { as: 'master', masterId: undefined };
 const asReplica: AddNodeRequest = { as: 'replica', masterId: undefined };

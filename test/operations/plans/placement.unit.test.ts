@@ -62,27 +62,27 @@ describe('spreading masters', () => {
 });
 
 describe('a majority of masters on one host', () => {
-  const curesOf = (shards: number[][]): (string | undefined)[] =>
+  const directRemediesOf = (shards: number[][]): (string | undefined)[] =>
     shownProblems(clusterOn(shards)).flatMap(({ kind, cure }) => (kind === 'majority-at-risk' ? [cure] : []));
 
   it.each([
     ['there is no replica', [[1], [2], [2]]],
     ['there are only two hosts', Array(3).fill([2, 1])],
   ])('is advised to move a master, and no failover, if %s', (_, shards) => {
-    expect(curesOf(shards)).toEqual([
+    expect(directRemediesOf(shards)).toEqual([
       expect.stringMatching(/^[^`]*`trib replace-node \S+ 10\.0\.0\.2:\d+ NEW/),
     ]);
   });
 
   it('is not advised to replace the node whose address was given', () => {
-    const [cure = ''] = curesOf([[1], [1], [2]]);
+    const [cure = ''] = directRemediesOf([[1], [1], [2]]);
     const [, seed, moved] = /trib replace-node (\S+) (\S+)/.exec(cure) ?? [];
     expect(moved).toMatch(/^10\.0\.0\.1:/);
     expect(moved).not.toBe(seed);
   });
 
   it('gets no advice to move one of two masters, which would leave the risk as it is', () => {
-    expect(curesOf([[1], [2]])).toEqual([undefined, undefined]);
+    expect(directRemediesOf([[1], [2]])).toEqual([undefined, undefined]);
   });
 });
 

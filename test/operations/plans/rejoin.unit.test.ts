@@ -11,7 +11,7 @@ import { recoverySteps } from '../../../src/operations/fix/plan-recovery.ts';
 import { findDataLoss } from '../../../src/plan/data-loss.ts';
 import { misledFollowers } from '../../../src/plan/hold-followers.ts';
 import { type Plan, plainPlan } from '../../../src/plan/plan.ts';
-import { refuseRivals } from '../../../src/steps/reconnect.ts';
+import { refuseConcurrentRuns } from '../../../src/steps/reconnect.ts';
 import {
   clusterOf,
   idOf,
@@ -171,8 +171,8 @@ describe.each([
   });
 
   it('stops a plan from before the election', () => {
-    expect(() => refuseRivals(viewsBeside(threeAndThree))).not.toThrow();
-    expect(() => refuseRivals(viewsBeside(elected))).toThrow(said);
+    expect(() => refuseConcurrentRuns(viewsBeside(threeAndThree))).not.toThrow();
+    expect(() => refuseConcurrentRuns(viewsBeside(elected))).toThrow(said);
   });
 });
 

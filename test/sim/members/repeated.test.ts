@@ -56,7 +56,7 @@ async function begin({ spares = 0, prepare }: Row) {
 describe.each(Object.entries(rows))('%s again', (name, row) => {
   if (typeof row === 'string')
     return it(`always plans anew. ${row}`, () => {
-      expect(operationTraits[name as PlanOperation].takesUpEarlierPlan).toBe(false);
+      expect(operationTraits[name as PlanOperation].resumesEarlierPlan).toBe(false);
     });
   simulated();
 

@@ -47,7 +47,7 @@ it('reads each key once, and at most two slots ahead, since a kill leaves the co
 
 slowIt('does not tell the progress line of throttling beside a light client', async () => {
   const shown = vi.spyOn(Progress.prototype, 'saw');
-  const throttled = vi.spyOn(Throttle.prototype, 'givesWayOn', 'get');
+  const throttled = vi.spyOn(Throttle.prototype, 'throttledOn', 'get');
   onTestFinished(() => [shown, throttled].forEach((spy) => void spy.mockRestore()));
   expect(await moveBesideClient(await start(), 200)).toMatchObject({ code: 0 });
   expect(throttled.mock.results.flatMap(({ value }) => value)).not.toEqual([]);

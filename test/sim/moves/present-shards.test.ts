@@ -7,7 +7,7 @@ import { systemClock } from '../../../src/core/clock.ts';
 import { Recount } from '../../../src/engine/account/recount.ts';
 import { EndChanged, prepareEnds } from '../../../src/move/ends.ts';
 import { beginAttempt } from '../../../src/move/journal/attempt.ts';
-import { Scene } from '../../../src/move/observe/present-shards.ts';
+import { PresentShards } from '../../../src/move/observe/present-shards.ts';
 import { reviewSlots } from '../../../src/move/recovery/review.ts';
 import type { Facts } from '../../../src/preflight/facts.ts';
 import { SlotSet } from '../../../src/protocol/slots/slot-set.ts';
@@ -39,7 +39,7 @@ async function begin(settings: Parameters<typeof start>[0] = {}) {
   };
   const masters = mastersWith(target);
   const attempt = await beginAttempt(masters, 'atomic', context);
-  const sceneWith = (master: Server) => Scene.of(attempt, mastersWith(master), context);
+  const sceneWith = (master: Server) => PresentShards.of(attempt, mastersWith(master), context);
   const heir = cluster.replicasOf(target)[0] as Server;
   return { cluster, source, target, heir, context, attempt, masters, sceneWith, client: masters.target };
 }
@@ -74,7 +74,7 @@ describe('A target that is loading', () => {
 
   it('is judged by what it has loaded', async () => {
     const { shown } = await whileLoading(({ attempt, masters, context }) =>
-      Scene.of(attempt, masters, context),
+      PresentShards.of(attempt, masters, context),
     );
     expect(shown.change.is).toBe('restarted');
   });
@@ -127,7 +127,7 @@ it('A restarted target gets no verdict if its replica is being elected', async (
   } as const;
   const { ends } = await prepareEnds(step, new SlotSet(), context);
   expect(infoKeyCount(ends.targetInfo)).toBe(0);
-  const failovers = { ...context.failovers, deposes: async () => true };
+  const failovers = { ...context.failovers, demotes: async () => true };
   await expect(reviewSlots(ends, slots, { ...context, failovers })).rejects.toThrow(EndChanged);
 });
 

@@ -154,7 +154,7 @@ it('No key returns to an owner that has just given way to its replica', async ()
     busPort: port + 10_000,
   });
   const context = stepContext(testPool());
-  context.failovers.deposes = async ({ id }) => id === owner.id;
+  context.failovers.demotes = async ({ id }) => id === owner.id;
   const step = {
     kind: 'roll-back',
     source: refOf(target),

@@ -29,7 +29,7 @@ export class Progress {
   readonly #parts = new ProgressText();
   #samples: { readonly atMs: number; readonly share: number }[] = [];
   #pace: EventOf<'paced'> | undefined;
-  #givesWay = false;
+  #isThrottling = false;
   #sync: SyncProgress | undefined;
   /** The moves in progress, by their place in the plan. */
   readonly #running = new Map<number, MoveSlots>();
@@ -82,7 +82,7 @@ export class Progress {
         return undefined;
       case 'giving-way':
         // The next progress shows it.
-        this.#givesWay = event.nodes.length > 0;
+        this.#isThrottling = event.nodes.length > 0;
         return undefined;
       default:
         return undefined;
@@ -132,7 +132,7 @@ export class Progress {
     if (isMeasuredByKeys && hasOwnScreens(this.#session)) counts.reverse();
     return this.#line(share, [
       // The time left must fit into 80 columns.
-      ...(this.#givesWay && this.#session.width < wideColumns ? counts.slice(0, 1) : counts),
+      ...(this.#isThrottling && this.#session.width < wideColumns ? counts.slice(0, 1) : counts),
       ...(remainingBytes === 0 ? [] : [`${byteCount(remainingBytes)} of new writes`]),
     ]);
   }
@@ -158,7 +158,7 @@ export class Progress {
     const { paused = false, keysPerSecond = null } = this.#pace ?? {};
     if (paused) return ['paused'];
     return [
-      ...(this.#givesWay ? ['throttled'] : []),
+      ...(this.#isThrottling ? ['throttled'] : []),
       ...(keysPerSecond === null ? [] : [`at most ${short(keysPerSecond)} keys/s`]),
     ];
   }

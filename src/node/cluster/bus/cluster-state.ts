@@ -131,14 +131,14 @@ export class ClusterState {
    * Gives all slots of a master to its replica. Separate from `deleteSlot` and `addSlot`, because a failover with
    * thousands of slots must not take long: the old master accepts writes until it learns of it.
    */
-  inheritSlots(from: ClusterNode, heir: ClusterNode): void {
+  inheritSlots(from: ClusterNode, promotedReplica: ClusterNode): void {
     const owners = this.#owners;
     this.ownersVersion++;
-    for (const { first, last } of from.slots.ranges()) owners.fill(heir, first, last + 1);
-    heir.slots.addAll(from.slots);
+    for (const { first, last } of from.slots.ranges()) owners.fill(promotedReplica, first, last + 1);
+    promotedReplica.slots.addAll(from.slots);
     for (const slot of this.notClaimed) if (from.slots.has(slot)) this.notClaimed.delete(slot);
     from.slots.clear();
-    this.#markFirstSlot(heir);
+    this.#markFirstSlot(promotedReplica);
   }
 
   closeAllSlots(): void {

@@ -58,11 +58,11 @@ export function endHandshake(core: BusCore, node: ClusterNode, header: BusHeader
 /**
  * Sends new nodes gossip about all nodes, and all nodes gossip about them, instead of waiting for random gossip.
  */
-export function introduceNewcomers(core: BusCore): void {
-  const newcomers = core.introductions.fresh;
+export function introduceJoiningNodes(core: BusCore): void {
+  const joiningNodes = core.introductions.fresh;
   core.introductions.fresh = new Set();
-  introduce(core, newcomers);
-  for (const node of newcomers) {
+  introduce(core, joiningNodes);
+  for (const node of joiningNodes) {
     node.introducePending = true;
     core.introductions.recent.add(node);
   }
@@ -79,12 +79,12 @@ export function introduceAgain(core: BusCore): void {
   introduce(core, due);
 }
 
-function introduce(core: BusCore, newcomers: ReadonlySet<ClusterNode>): void {
-  if (newcomers.size === 0) return;
+function introduce(core: BusCore, joiningNodes: ReadonlySet<ClusterNode>): void {
+  if (joiningNodes.size === 0) return;
   for (const node of core.state.nodes) {
     if (node.link === undefined || node.inHandshake) continue;
-    if (newcomers.has(node)) sendPing(core, node.link, 'ping', 'everyone');
-    else if (core.state.nodeCount <= MAX_NOTIFIED_NODES) sendPing(core, node.link, 'pong', newcomers);
+    if (joiningNodes.has(node)) sendPing(core, node.link, 'ping', 'everyone');
+    else if (core.state.nodeCount <= MAX_NOTIFIED_NODES) sendPing(core, node.link, 'pong', joiningNodes);
   }
 }
 

@@ -12,7 +12,7 @@ import { advanceElection } from './candidacy.ts';
 import { broadcastPong, sendPing } from './compose.ts';
 import { dial, maintainLinks, pingNodes, pingOneAtRandom } from './cron.ts';
 import { setClientPorts } from './extensions.ts';
-import { announce, introduceAgain, introduceNewcomers } from './handshake.ts';
+import { announce, introduceAgain, introduceJoiningNodes } from './handshake.ts';
 import { Health } from './health.ts';
 import { BusLink, type LinkHandle } from './link.ts';
 import { checkManualFailover, startWhenCaughtUp } from './manual-failover.ts';
@@ -122,7 +122,7 @@ export class BusMachine {
     if (!core.due) return;
     for (const node of core.undialled) dial(core, node);
     core.undialled.clear();
-    if (core.introductions.fresh.size > 0) introduceNewcomers(core);
+    if (core.introductions.fresh.size > 0) introduceJoiningNodes(core);
     // The cluster size first: the quorum depends on it.
     if (core.stateUpdateDue) this.#health.update();
     if (core.failoverDue) advanceFailover(core);

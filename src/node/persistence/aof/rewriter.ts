@@ -43,7 +43,7 @@ export interface RewriterDeps {
   readonly encoder: (format: BaseFormat) => SnapshotEncoder;
 }
 
-interface Running {
+interface RunningRewrite {
   readonly snapshot: Snapshot;
   readonly file: BackgroundFile;
   readonly format: BaseFormat;
@@ -60,7 +60,7 @@ export class Rewriter {
   count = 0;
   readonly #deps: RewriterDeps;
   readonly #limit = new RewriteLimit();
-  #running: Running | undefined;
+  #running: RunningRewrite | undefined;
   /** Killed rewrites whose cleanup is still running. */
   readonly #killed = new Set<Promise<void>>();
   #notBeforeMs = 0;
@@ -154,7 +154,7 @@ export class Rewriter {
     });
   }
 
-  #ended(running: Running, end: BackgroundFileEnd): void {
+  #ended(running: RunningRewrite, end: BackgroundFileEnd): void {
     const { background, writer, folder, state } = this.#deps;
     const { snapshot, file } = running;
     const succeeded = this.#finishRewrite(running, end);
@@ -176,7 +176,7 @@ export class Rewriter {
   }
 
   /** Installs the new base, if complete. Undefined for an aborted rewrite, which is neither success nor failure. */
-  #finishRewrite({ file, format }: Running, end: BackgroundFileEnd): boolean | undefined {
+  #finishRewrite({ file, format }: RunningRewrite, end: BackgroundFileEnd): boolean | undefined {
     const { log, folder, state } = this.#deps;
     switch (end.outcome) {
       case 'aborted':

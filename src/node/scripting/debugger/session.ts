@@ -9,7 +9,7 @@ import type { Client } from '../../clients/client.ts';
 import type { SuspendedCall } from '../../commands/dispatch/interruption.ts';
 import type { Result } from '../lua-to-reply.ts';
 import type { ScriptingNode } from '../node.ts';
-import type { Run } from '../run.ts';
+import type { ScriptRun } from '../run.ts';
 import type { CopiedNode } from './copied-node.ts';
 import type { ThreadEvent, ThreadRequest, ThreadTask } from './messages.ts';
 import { ThreadLink, type ThreadListener } from './thread-link.ts';
@@ -19,7 +19,7 @@ const FAILED = 'internal error, see the server log';
 export interface DebugSessionOptions {
   readonly parts: ScriptingNode;
   readonly client: Client;
-  readonly run: Run;
+  readonly run: ScriptRun;
   /** Undefined with SYNC. */
   readonly copy: CopiedNode | undefined;
   readonly task: Omit<ThreadTask, 'port' | 'signal'>;
@@ -90,11 +90,11 @@ export class DebugSession implements ThreadListener {
   }
 
   /** Never rejects: the thread blocks until it gets an answer. */
-  async #call(argv: readonly string[]): Promise<ReturnType<Run['call']>> {
+  async #call(argv: readonly string[]): Promise<ReturnType<ScriptRun['call']>> {
     const { run, copy, parts } = this.#options;
     try {
       await copy?.prepare(argv);
-      let answer: ReturnType<Run['call']> | undefined;
+      let answer: ReturnType<ScriptRun['call']> | undefined;
       const call = (): void => {
         answer = run.call(argv);
       };

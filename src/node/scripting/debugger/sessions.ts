@@ -8,7 +8,7 @@ import type { Client } from '../../clients/client.ts';
 import { BLOCKED, type Reply } from '../../commands/table/row.ts';
 import { readKeyCount } from '../key-count.ts';
 import type { Context, ScriptingNode } from '../node.ts';
-import { Run, type RunOptions, refusalToRun } from '../run.ts';
+import { type RunOptions, refusalToRun, ScriptRun } from '../run.ts';
 import type { CachedScript } from '../script-cache.ts';
 import { CopiedNode } from './copied-node.ts';
 import { DebugSession } from './session.ts';
@@ -98,7 +98,7 @@ export class DebugSessions {
     const { parts, makeCopy, compiled } = this.#deps;
     const { client, session, argv, keys } = options;
     const copy = mode === 'copy' ? new CopiedNode(parts, makeCopy()) : undefined;
-    const run = new Run(copy === undefined ? options : { ...options, calls: copy });
+    const run = new ScriptRun(copy === undefined ? options : { ...options, calls: copy });
     if (copy !== undefined) {
       session.db = copy.database(client.db.index);
       copy.copyKeys(keys);

@@ -14,7 +14,7 @@ import { type LuaThread, luaStatus, luaType, REGISTRY } from './wasm.ts';
 export type InterruptAction = 'continue' | 'pause' | { readonly error: string };
 
 /** State of a run. */
-export type Outcome = 'done' | 'failed' | 'paused';
+export type FiberState = 'done' | 'failed' | 'paused';
 
 interface Frame {
   /** `pcall` returns only the text of Redis errors; `protect` returns errors unchanged. */
@@ -91,7 +91,7 @@ export class Fibers {
   }
 
   /** Runs the function below `args` arguments on `main`. `checkInterrupt` is called regularly to pause or stop it. */
-  start(args: number, checkInterrupt: (canPause: boolean) => InterruptAction): Outcome {
+  start(args: number, checkInterrupt: (canPause: boolean) => InterruptAction): FiberState {
     this.#checkInterrupt = checkInterrupt;
     this.#stopError = undefined;
     this.#pausePending = false;
@@ -99,7 +99,7 @@ export class Fibers {
   }
 
   /** Resumes after a pause. */
-  resumeRun(): Outcome {
+  resumeRun(): FiberState {
     this.#paused = false;
     const { api } = this.#vm;
     let args = 0;
@@ -130,7 +130,7 @@ export class Fibers {
     this.#main = this.#newThread();
   }
 
-  #settle(status: number): Outcome {
+  #settle(status: number): FiberState {
     if (status === luaStatus.yield && this.#paused) return 'paused';
     this.#checkInterrupt = undefined;
     // A coroutine.yield outside a coroutine never gets here: `yield` rejects it.

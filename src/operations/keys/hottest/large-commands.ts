@@ -15,7 +15,7 @@ import type { Found } from './hotkeys.ts';
 const logNames = ['LARGE-REQUEST', 'LARGE-REPLY'];
 const maxEntries = 1000;
 
-interface Reading {
+interface CommandLogReading {
   /** In the order of `logNames`. */
   readonly logs: readonly (readonly LoggedCommand[])[];
   readonly atMs: number;
@@ -27,7 +27,7 @@ export async function watchLargeCommands(
   measureMs: number,
   { pool, clock, signal, emit }: Context,
 ): Promise<() => Promise<Found[]>> {
-  const read = async (client: NodeClient, count: number): Promise<Reading> => {
+  const read = async (client: NodeClient, count: number): Promise<CommandLogReading> => {
     const replies = await client.callAllOrFail(
       logNames.map((name) => ['COMMANDLOG', 'GET', count, name]),
       patiently,
@@ -47,7 +47,7 @@ export async function watchLargeCommands(
     if (first.size === 0) return [];
     emit(
       note(
-        say`Reading the logs of large requests and replies. They lack those below commandlog-request-larger-than and commandlog-reply-larger-than, 1 MB by default. To log smaller replies: ${advice`trib config set HOST:PORT commandlog-reply-larger-than 100000`}`,
+        say`CommandLogReading the logs of large requests and replies. They lack those below commandlog-request-larger-than and commandlog-reply-larger-than, 1 MB by default. To log smaller replies: ${advice`trib config set HOST:PORT commandlog-reply-larger-than 100000`}`,
       ),
     );
     // Logs that have been empty so far are not worth a wait.
@@ -56,7 +56,11 @@ export async function watchLargeCommands(
     const positions = await askKeyPositions(pool, masters);
     if (positions.size === 0) emit(warning('The masters deny COMMAND, so few keys are ranked by bytes.'));
     const { answers, unavailable } = await askEachNode(pool, [...first.keys()], async (client, master) => {
-      const rates = bytesBetween(first.get(master) as Reading, await read(client, maxEntries), positions);
+      const rates = bytesBetween(
+        first.get(master) as CommandLogReading,
+        await read(client, maxEntries),
+        positions,
+      );
       return Array.from(rates, ([key, heat]) => ({
         db: 0,
         key,
@@ -72,7 +76,11 @@ export async function watchLargeCommands(
 }
 
 /** Bytes a second by key. The keys of one command share its bytes. Pure. */
-export function bytesBetween(before: Reading, after: Reading, positions: KeyPositions): Map<string, number> {
+export function bytesBetween(
+  before: CommandLogReading,
+  after: CommandLogReading,
+  positions: KeyPositions,
+): Map<string, number> {
   const seconds = Math.max(1, (after.atMs - before.atMs) / 1000);
   const rates = new Map<string, number>();
   for (const [index, log] of after.logs.entries()) {

@@ -39,13 +39,15 @@ export interface HottestOptions extends SeededOptions {
   readonly node?: string | undefined;
 }
 
-type Running = Context<HottestOptions & { readonly hottest: number }>;
+type HottestContext = Context<HottestOptions & { readonly hottest: number }>;
 
 const defaultMeasureMs = 3000;
 const monitorCost = 'MONITOR can cost a saturated master more than half of its throughput while it runs.';
 
 /** Also returns a warning for each master that was not measured. Throws a TribError. */
-export async function findHottest(context: Running): Promise<{ report: KeyReport; warnings: TribEvent[] }> {
+export async function findHottest(
+  context: HottestContext,
+): Promise<{ report: KeyReport; warnings: TribEvent[] }> {
   const { pool } = context;
   const { seeds, node, hottest, measureMs = defaultMeasureMs } = context.options;
   const topology = await surveyMembers(pool, seeds);
@@ -104,7 +106,7 @@ function hottestOf<Key extends Heated>(keys: readonly Key[], count: number): Key
 
 const measures: Record<
   HeatMethod,
-  (masters: readonly ClusterNode[], context: Running) => Promise<Answers<Found[]>>
+  (masters: readonly ClusterNode[], context: HottestContext) => Promise<Answers<Found[]>>
 > = {
   hotkeys(masters, context) {
     const { emit } = context;
@@ -177,7 +179,7 @@ const measures: Record<
 /** All masters are measured in the same seconds. */
 function atOnce(
   masters: readonly ClusterNode[],
-  { pool }: Running,
+  { pool }: HottestContext,
   measure: (client: NodeClient) => Promise<Heated[]>,
 ): Promise<Answers<Found[]>> {
   const ask = async (client: NodeClient, master: ClusterNode): Promise<Found[]> =>

@@ -1,5 +1,5 @@
 /**
- * Finds the slots with the highest load. Reading the counters of all slots takes a master about 2 ms, so this happens
+ * Finds the slots with the highest load. SlotReading the counters of all slots takes a master about 2 ms, so this happens
  * every five minutes; in between, only the hottest slots are read.
  */
 
@@ -16,7 +16,7 @@ const secondAfterMs = 5000;
 const hottestEveryMs = 5000;
 const maxFollowed = 10;
 
-interface Reading {
+interface SlotReading {
   readonly atMs: number;
   readonly counters: SlotCounters;
 }
@@ -24,7 +24,7 @@ interface Reading {
 export class HotSlotReader {
   readonly #pool: ClientPool;
   /** The last reading of each slot. */
-  readonly #readings = new Map<number, Reading>();
+  readonly #readings = new Map<number, SlotReading>();
   #readingsOfAll = 0;
   #nextAllMs = 0;
   #nextMs = 0;

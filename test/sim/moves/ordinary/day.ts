@@ -76,7 +76,7 @@ export class Day {
     this.#move = this.#start(args, this.facts);
   }
 
-  takeUp(command: 'resume' | 'fix'): void {
+  resumeFrom(command: 'resume' | 'fix'): void {
     if (command === 'resume') this.facts.add('resumed');
     this.facts.delete('changed during a stall');
     this.#move = this.#start([command], this.facts);

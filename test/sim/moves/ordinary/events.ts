@@ -71,7 +71,7 @@ export const delays: EventsOfTrib = {
   'trib is suspended': (day, trib) => stall(day, trib, suspend),
   'its link stalls': (day, trib) => stall(day, trib, cutLink),
   async 'trib is stopped and resumed'(day, trib) {
-    if ((await stop(day, trib)) !== 0) day.takeUp('resume');
+    if ((await stop(day, trib)) !== 0) day.resumeFrom('resume');
   },
 };
 

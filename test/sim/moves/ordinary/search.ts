@@ -170,10 +170,10 @@ class Story {
     if (code !== 0) {
       if (code !== 1 && !this.#isHalfMoved && world.random.below(3) > 0) return;
       const command = world.pick(['resume', 'resume', 'fix'] as const);
-      day.takeUp(command);
+      day.resumeFrom(command);
       const exit = await day.exited;
       // After a doubt, a drain stops once before its last slot, so that the operator can copy the files of the source.
-      if (exit.stdout.includes('would overwrite the files')) day.takeUp('resume');
+      if (exit.stdout.includes('would overwrite the files')) day.resumeFrom('resume');
       await day.exited;
       if (this.#isHalfMoved)
         day.faults.push(`trib ${command}: slots stay half moved, exit code ${exit.code}`);

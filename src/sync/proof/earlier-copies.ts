@@ -15,7 +15,7 @@ import type { Losses } from './losses.ts';
 import { markOfFeed } from './source-loss.ts';
 import { areEditsOwn, isUnwrittenSince, mayHaveMigrated, wasFlushedSince } from './write-counts.ts';
 
-export class Witness {
+export class EarlierCopies {
   readonly run: EarlierRun;
   readonly ledger: Ledger;
   readonly judge: Judge;
