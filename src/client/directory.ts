@@ -19,8 +19,7 @@ export class Directory {
   readonly restarted = new Set<string>();
   /** By node ID. */
   readonly detours = new Map<string, Detour>();
-  /** False while all nodes that have answered are bundled ones, which usually hold the data of a test. */
-  hasRealServers = false;
+  #hasRealData = false;
   readonly #shared = new Set<string>();
   readonly #clusters = new Map<string, ReadonlySet<string>>();
   readonly #liveness = new Map<string, Liveness>();
@@ -38,6 +37,15 @@ export class Directory {
   noteRunId(id: string, runId: string): void {
     if ((this.runIds.get(id) ?? runId) !== runId) this.restarted.add(id);
     this.runIds.set(id, runId);
+  }
+
+  /** False while all nodes that have answered are of a kind that usually holds the data of a test. */
+  get hasRealData(): boolean {
+    return this.#hasRealData;
+  }
+
+  noteData(isOfTest: boolean): void {
+    this.#hasRealData ||= !isOfTest;
   }
 
   /** From now on, `restarted` has only later restarts. */

@@ -2,6 +2,7 @@
 
 import { TribError } from '../core/errors.ts';
 import { foreign } from '../core/secrets.ts';
+import { forEitherSide } from '../core/sides.ts';
 import { type Address, type Credentials, formatAddress } from '../protocol/text/addresses.ts';
 import { parseInfo } from '../protocol/text/info.ts';
 import { hasBug, hasTrait } from '../protocol/text/releases.ts';
@@ -58,7 +59,9 @@ export async function authenticate(
   if (username !== undefined && isAuthArityError(reply.message)) {
     throw new TribError('auth', `${node} has no users: it is older than Redis 6.0.`, {
       node,
-      hint: 'Leave out --user: before Redis 6.0, the password is enough.',
+      hint: forEitherSide(
+        ({ flag }) => `Leave out ${flag('user')}: before Redis 6.0, the password is enough.`,
+      ),
     });
   }
   if (Buffer.isBuffer(info) && String(await connection.send([['ACL', 'USERS']], timeoutMs)) === 'default') {
@@ -69,7 +72,10 @@ export async function authenticate(
       {
         reason: 'wrong-password',
         node,
-        hint: 'Check --user. A member that has lost its users gets them with trib acl sync, and a new node with --copy-setup.',
+        hint: forEitherSide(
+          ({ flag }) =>
+            `Check ${flag('user')}. A member that has lost its users gets them with trib acl sync, and a new node with --copy-setup.`,
+        ),
       },
     );
   }
@@ -89,7 +95,10 @@ export async function authenticate(
   throw new TribError('auth', `${node} refused the password (${foreign(reply.code)}).`, {
     reason: 'wrong-password',
     node,
-    hint: `Check ${credentials.renew === undefined ? '--pass or REDISCLI_AUTH' : '--pass-command'}, and --user.${ofChange}`,
+    hint: forEitherSide(({ flag, password: variable }) => {
+      const given = credentials.renew === undefined ? `${flag('pass')} or ${variable}` : flag('pass-command');
+      return `Check ${given}, and ${flag('user')}.${ofChange}`;
+    }),
   });
 }
 

@@ -16,9 +16,10 @@ import {
   type SecureContext,
   TLSSocket,
 } from 'node:tls';
-import { orWithFlag, type Remedy } from '../core/advice.ts';
+import { type Hint, orWithFlag, type Remedy } from '../core/advice.ts';
 import { messageOf, TribError } from '../core/errors.ts';
 import { codeOf } from '../core/file-errors.ts';
+import { forEitherSide } from '../core/sides.ts';
 import { type Address, formatAddress } from '../protocol/text/addresses.ts';
 import type { Validity } from '../protocol/text/validity.ts';
 import { chainOf, firstToEnd } from './certificate-dates.ts';
@@ -127,17 +128,23 @@ export function openTlsSocket(
 }
 
 /** By error code: what is wrong with the certificate of a node, and the remedy. */
-const certificateFaults: readonly (readonly [code: RegExp, fault: string, hint: string])[] = [
+const certificateFaults: readonly (readonly [code: RegExp, fault: string, hint: Hint])[] = [
   [/^CERT_NOT_YET_VALID$/, 'is not valid yet', 'Compare the clocks of the two machines.'],
   [
     /^DEPTH_ZERO_SELF_SIGNED_CERT$/,
     'is self-signed, and not trusted here',
-    'If you trust it, give it with --cacert, or accept any certificate with --insecure.',
+    forEitherSide(
+      ({ flag }) =>
+        `If you trust it, give it with ${flag('cacert')}, or accept any certificate with ${flag('insecure')}.`,
+    ),
   ],
   [
     /^(SELF_SIGNED_CERT_IN_CHAIN|UNABLE_TO_GET_ISSUER_CERT(_LOCALLY)?|UNABLE_TO_VERIFY_LEAF_SIGNATURE|CERT_SIGNATURE_FAILURE)$/,
     'is not signed by an authority that is trusted here',
-    'Give the certificate of the authority with --cacert or --cacertdir.',
+    forEitherSide(
+      ({ flag, isSource }) =>
+        `Give the certificate of the authority with ${flag('cacert')}${isSource ? '' : ' or --cacertdir'}.`,
+    ),
   ],
 ];
 
@@ -153,7 +160,9 @@ export class CertificateExpired extends TribError {
     super('auth', `The certificate of ${which}${node} has expired.`, {
       reason: 'tls-failed',
       node,
-      hint: orWithFlag('Renew it, or accept any certificate with --insecure.', '--insecure'),
+      hint: forEitherSide(({ flag }) =>
+        orWithFlag(`Renew it, or accept any certificate with ${flag('insecure')}.`, flag('insecure')),
+      ),
     });
     this.validity = validity;
   }
@@ -171,7 +180,7 @@ export function tlsFailure(
   const code = codeOf(error);
   const name = formatAddress(address);
   const facts = { reason: 'tls-failed', node: name } as const;
-  const tlsError = (message: string, hint?: string) => new TribError('auth', message, { ...facts, hint });
+  const tlsError = (message: string, hint?: Hint) => new TribError('auth', message, { ...facts, hint });
   if (code === 'CERT_HAS_EXPIRED') return new CertificateExpired(name, firstToEnd(chainOf(shown)));
   for (const [pattern, fault, hint] of certificateFaults)
     if (pattern.test(code)) return tlsError(`The certificate of ${name} ${fault}.`, hint);
@@ -180,12 +189,12 @@ export function tlsFailure(
   if (/CERTIFICATE_REQUIRED|ALERT_HANDSHAKE_FAILURE/.test(code))
     return tlsError(
       `${name} rejected the TLS handshake: it asks for a certificate, or for another cipher.`,
-      'Give a certificate and its key with --cert and --key.',
+      forEitherSide(({ flag }) => `Give a certificate and its key with ${flag('cert')} and ${flag('key')}.`),
     );
   if (ownCertificateRejected.test(code))
     return tlsError(
       `${name} does not accept our certificate.`,
-      'Check the issuer and the validity of --cert.',
+      forEitherSide(({ flag }) => `Check the issuer and the validity of ${flag('cert')}.`),
     );
   if (/^ERR_SSL_|^(CERT|UNABLE|INVALID|HOSTNAME)_/.test(code))
     return tlsError(`TLS with ${name} failed: ${reasonOf(error)}.`);
@@ -198,11 +207,13 @@ export function isTlsFailure({ reason }: TribError): boolean {
 }
 
 /** Suggests TLS as the cause if a port closes a plain connection without a reply. */
-export const tlsGuess: Remedy = { text: 'If the port is one for TLS, give --tls.' };
+export const tlsGuess: Remedy = forEitherSide(
+  ({ flag }) => `If the port is one for TLS, give ${flag('tls')}.`,
+);
 
-export const plainPortHint: Remedy = {
-  text: 'Is the port one for TLS? Without --tls, trib connects in plain text.',
-};
+export const plainPortHint: Remedy = forEitherSide(
+  ({ flag }) => `Is the port one for TLS? Without ${flag('tls')}, trib connects in plain text.`,
+);
 
 /** Returns OpenSSL's reason, without the location in its source code. */
 function reasonOf(error: unknown): string {

@@ -50,6 +50,8 @@ export interface Remedy {
   readonly again?: readonly { readonly command: AdvisedCommand; readonly alternative: boolean }[];
   /** The variant to show for several nodes at once. It names no node, and keeps every warning of `text`. */
   readonly several?: Pick<Remedy, 'text' | 'command'>;
+  /** The variant for the source of a sync, which has flags of its own. */
+  readonly ofSource?: Remedy;
   /** What a terminal shows in its place. */
   readonly brief?: readonly Remedy[];
   /** True if the remedy only describes the run or the cluster, and asks for no action. */

@@ -19,6 +19,7 @@ import {
 import { counted } from '../core/counted.ts';
 import { SlotSet } from '../protocol/slots/slot-set.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
+import { doneMovesOf } from './earlier/half-done.ts';
 import { withNewMaster } from './new-masters.ts';
 import { whyNotMoved } from './obstacles.ts';
 import { operationTraits } from './operation-traits.ts';
@@ -69,7 +70,8 @@ export function withoutDoneMoves(plan: Plan, topology: Topology): Plan {
   const steps = plan.steps.filter(
     (step) => step.kind !== 'move-slots' || kindOf(step).needs(step, topology).length > 0,
   );
-  return { ...plan, steps };
+  const dropped = plan.steps.filter((step) => !steps.includes(step));
+  return { ...plan, ...doneMovesOf(plan, topology, dropped), steps };
 }
 
 /** What the operator can do about a stale plan. */

@@ -85,6 +85,7 @@ function planSchema(): v.GenericSchema<unknown, Plan> {
     ),
     formerHolders: v.exactOptional(v.record(v.string(), v.string())),
     followerIds: v.exactOptional(texts),
+    earlierMoves: v.exactOptional(v.array(v.object({ sourceId: v.string(), slots: fields.slots }))),
   };
   const others = planOperations.filter(
     (name) =>

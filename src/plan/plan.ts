@@ -190,6 +190,8 @@ interface AnyPlan {
   readonly formerHolders?: Readonly<Record<string, string>>;
   /** The IDs of the leaving nodes that have followed the last slot of their shard in an earlier run. */
   readonly followerIds?: readonly string[];
+  /** The moves of earlier runs that are no longer among the steps, oldest first. They show the way back. */
+  readonly earlierMoves?: readonly { readonly sourceId: string; readonly slots: readonly SlotRange[] }[];
 }
 
 export interface CreatePlan extends AnyPlan {

@@ -39,6 +39,7 @@ import type { NodeRef } from '../plan/steps/step-kind.ts';
 import { idsOf, type Way } from '../plan/steps/step-kind.ts';
 import { formatAddress, isLoopback } from '../protocol/text/addresses.ts';
 import { isRoutable } from '../protocol/text/ips.ts';
+import { serverHas } from '../protocol/text/server-replies.ts';
 import { announcedFaults } from '../survey/announced-address.ts';
 import { askNode } from '../survey/ask-node.ts';
 import { askNetwork, contactIp, isOfThisMachine, memberIp } from '../survey/peer-address.ts';
@@ -208,7 +209,8 @@ function addressFaults(ends: readonly AskedEnd[], views: readonly NodeView[]): P
 function aliasFault(end: AskedEnd): PathFault | undefined {
   const { network, view, reached } = end;
   const isAlias = reached.startsWith('127.') && network.boundIps?.every(isLoopback) === true;
-  const isAffected = process.platform === 'linux' && network.sourceIp === '' && view.isBundled !== true;
+  const isAffected =
+    process.platform === 'linux' && network.sourceIp === '' && !serverHas(view, 'connects-from-own-address');
   return isAlias && isAffected ? sourceFault(end, '127.0.0.1') : undefined;
 }
 

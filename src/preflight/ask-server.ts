@@ -9,7 +9,7 @@ import { formatAddress } from '../protocol/text/addresses.ts';
 import { infoLoadedModules, parseInfo } from '../protocol/text/info.ts';
 import { requestLimitSettings } from '../protocol/text/request-limit.ts';
 import { serverHasBug } from '../protocol/text/server-bugs.ts';
-import { isBundledNode, versionOf } from '../protocol/text/server-replies.ts';
+import { serverHas, versionOf } from '../protocol/text/server-replies.ts';
 import { askSettings } from '../survey/ask-settings.ts';
 import { librariesIn } from '../survey/libraries.ts';
 import { hasConsumers } from './ask-consumers.ts';
@@ -44,7 +44,7 @@ export async function askServer(
     routes.some(({ way, source }) => way === 'migrate' && source?.id === id);
   const mayUnlink =
     brand === 'valkey' &&
-    !isBundledNode(info) &&
+    !serverHas(info, 'migrates-without-fork') &&
     routes.some(({ way, source }) => way === 'atomic' && source?.id === id);
   return {
     id,

@@ -18,7 +18,7 @@ import { needsMigrate, type Plan } from '../plan/plan.ts';
 import type { PreflightResult } from '../plan/reports.ts';
 import { stepsOf } from '../plan/steps/kinds.ts';
 import { SlotSet } from '../protocol/slots/slot-set.ts';
-import { versionFrom } from '../protocol/text/server-replies.ts';
+import { serverHas, versionFrom } from '../protocol/text/server-replies.ts';
 import { migrationList } from '../protocol/text/slot-migrations.ts';
 import type { Facts } from './facts.ts';
 import { hasSource } from './facts.ts';
@@ -58,11 +58,11 @@ async function dialectOf(node: ClusterNode, pool: ClientPool): Promise<Facts['di
   const { view } = node;
   if (view === undefined) return undefined;
   const version = versionFrom(view);
-  if (view.isBundled !== true && migrationList(version) === undefined) return undefined;
+  if (!serverHas(view, 'migrates-without-fork') && migrationList(version) === undefined) return undefined;
   const question = ['COMMAND', 'INFO', ...dialects.map(({ command }) => command)];
   const [reply] = await pool.at(node).pipeline([question], { repeatable: true });
   if (Array.isArray(reply)) return dialects.find((_, index) => Array.isArray(reply[index]))?.brand;
-  return view.isBundled === true ? 'valkey' : version.brand;
+  return serverHas(view, 'migrates-without-fork') ? 'valkey' : version.brand;
 }
 
 /** What the steps of a plan that has passed the preflight may use. */

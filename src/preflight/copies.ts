@@ -9,7 +9,7 @@ import { inPieces } from '../plan/hold-followers.ts';
 import type { FullSync } from '../plan/predict-roles.ts';
 import type { PreflightResult } from '../plan/reports.ts';
 import { kindOf, stepsOf } from '../plan/steps/kinds.ts';
-import { isBundledNode } from '../protocol/text/server-replies.ts';
+import { serverHas } from '../protocol/text/server-replies.ts';
 import type { Facts } from './facts.ts';
 import { note, noteAbout, type Rule } from './rule.ts';
 
@@ -50,7 +50,7 @@ function originOf({ cause, master }: FullSync): string {
 function describeForks({ plan, topology, flows, dialect }: Facts): PreflightResult[] {
   const forking = new Map(
     flows.flatMap(({ way, source }) =>
-      way === 'atomic' && source !== undefined && !isBundledNode(source.info)
+      way === 'atomic' && source !== undefined && !serverHas(source.info, 'migrates-without-fork')
         ? [[source.id, source.name]]
         : [],
     ),

@@ -4,7 +4,7 @@
  */
 import { replicasOf, type Topology } from '../cluster/model/topology.ts';
 import { infoNumber } from '../protocol/text/info.ts';
-import { isBundledNode, versionOf } from '../protocol/text/server-replies.ts';
+import { serverHas, versionOf } from '../protocol/text/server-replies.ts';
 import type { Flow, Server } from './facts.ts';
 
 /** The commands that the source of a flow may write to its append only file or its replicas. */
@@ -24,7 +24,7 @@ function propagates({ id, info }: Server, topology: Topology): boolean {
 }
 
 function afterAtomicMigration({ info, deletesLazily }: Server): string[] {
-  if (isBundledNode(info)) return ['del'];
+  if (serverHas(info, 'migrates-without-fork')) return ['del'];
   if (versionOf(info).brand === 'redis') return ['trimslots'];
   if (deletesLazily === undefined) return ['del', 'unlink'];
   return [deletesLazily ? 'unlink' : 'del'];

@@ -14,7 +14,7 @@ import { escapeKey } from '../core/escape.ts';
 import { assumedDeletionMs, blocksToDelete } from '../move/atomic/deletion-time.ts';
 import { keySlot, SLOT_COUNT } from '../protocol/slots/key-slot.ts';
 import { maxPayloadBytes } from '../protocol/text/request-limit.ts';
-import { blessedKeysIn, isBundledNode } from '../protocol/text/server-replies.ts';
+import { blessedKeysIn, serverHas } from '../protocol/text/server-replies.ts';
 import { askNodeTimeoutMs } from '../survey/ask-settings.ts';
 import { askSizes, needsExactSize, sizeIn, sizeQuestion } from '../survey/key-samples.ts';
 import { countKeys, keysIn } from '../survey/slot-keys.ts';
@@ -80,7 +80,7 @@ export class LargeSlotFinder {
     const { pool, signal } = this.#context;
     const client = pool.at(source);
     let [measured, shownPercent] = [0, -1];
-    for await (const page of scanSlot(client, slot, isBundledNode(source.info))) {
+    for await (const page of scanSlot(client, slot, serverHas(source.info, 'stores-javascript-objects'))) {
       const sizes = await measureKeys(client, page, limitBytes);
       if (sizes.includes(undefined) || signal.aborted) return unknownSizes;
       const key = page.find((_, index) => (sizes[index] ?? 0) > limitBytes);
@@ -127,10 +127,10 @@ function obstacleIn(facts: Facts, source: Server): string | undefined {
 
 /**
  * Yields the keys of a slot in pages; GETKEYSINSLOT has no cursor. Ends early if SCAN is denied. Valkey scans slot by slot,
- * and has the slot in the lowest 14 bits of its cursor. The bundled node has to scan all keys.
+ * and has the slot in the lowest 14 bits of its cursor. With `scansAll`, the server has no such cursor.
  */
-async function* scanSlot(client: NodeClient, slot: number, isBundled: boolean): AsyncGenerator<Buffer[]> {
-  let cursor = isBundled ? 0n : BigInt(slot);
+async function* scanSlot(client: NodeClient, slot: number, scansAll: boolean): AsyncGenerator<Buffer[]> {
+  let cursor = scansAll ? 0n : BigInt(slot);
   do {
     const [reply] = await client.pipeline([['SCAN', String(cursor), 'COUNT', keysPerScan]], {
       repeatable: true,
@@ -138,7 +138,7 @@ async function* scanSlot(client: NodeClient, slot: number, isBundled: boolean): 
     if (!Array.isArray(reply)) return;
     yield keysIn(reply[1]).filter((key) => keySlot(key.latin1Slice()) === slot);
     cursor = BigInt(String(reply[0]));
-  } while (cursor !== 0n && (isBundled || Number(cursor % BigInt(SLOT_COUNT)) === slot));
+  } while (cursor !== 0n && (scansAll || Number(cursor % BigInt(SLOT_COUNT)) === slot));
 }
 
 export const largeSlotsRule: Rule = {

@@ -17,7 +17,7 @@ import { SlotSet } from '../protocol/slots/slot-set.ts';
 import { type InfoFields, infoDatabases, infoKeyCount, infoVolatileKeys } from '../protocol/text/info.ts';
 import { maxPayloadBytes } from '../protocol/text/request-limit.ts';
 import { crashesAtExpiry } from '../protocol/text/server-bugs.ts';
-import { isBundledNode, versionOf } from '../protocol/text/server-replies.ts';
+import { serverHas, versionOf } from '../protocol/text/server-replies.ts';
 import { askSizes, type KeySample, sampleDatabase, sampleSlots } from '../survey/key-samples.ts';
 import { countOwned } from '../survey/slot-keys.ts';
 import { swapDatabase } from '../transfer/live/from-db.ts';
@@ -183,7 +183,7 @@ async function weigh(
 
 /** Bytes in the tables of `target` that MEMORY USAGE leaves out, for an average key of `source`. Measured on the servers. */
 function tableBytesOfKey(source: InfoFields, target: InfoFields): number {
-  if (isBundledNode(target)) return 0;
+  if (serverHas(target, 'stores-javascript-objects')) return 0;
   const volatileShare = infoVolatileKeys(source) / Math.max(1, infoKeyCount(source));
   // Redis 6 has a second copy of each name in its index of slots.
   return (versionOf(target).major < 7 ? 48 : 16) + 32 * volatileShare;

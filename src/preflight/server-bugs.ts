@@ -8,9 +8,9 @@ import { operationTraits } from '../plan/operation-traits.ts';
 import type { PreflightResult } from '../plan/reports.ts';
 import { slotsOfPlan } from '../plan/slots-of-plan.ts';
 import { commandStats } from '../protocol/text/info.ts';
-import type { Bug } from '../protocol/text/releases.ts';
 import { crashesAtExpiry, serverHasBug } from '../protocol/text/server-bugs.ts';
 import { brandedVersion } from '../protocol/text/server-replies.ts';
+import type { Bug } from '../protocol/text/traits.ts';
 import type { Facts, Flow } from './facts.ts';
 import { migrateOr, note, type Rule, refusedUnless, warning } from './rule.ts';
 

@@ -17,8 +17,8 @@ import type { InfoFields } from '../protocol/text/info.ts';
 import { hasBug } from '../protocol/text/releases.ts';
 import {
   brandedVersion,
-  isBundledNode,
   needsReplicasToWrite,
+  serverHas,
   versionOf,
 } from '../protocol/text/server-replies.ts';
 import { type Facts, type Flow, isWritten, type Route, type Server } from './facts.ts';
@@ -73,7 +73,7 @@ function judgeHeadroom({ step, source }: Flow): PreflightResult[] {
   if (step.kind !== 'move-slots' || source === undefined) return [];
   const { name, info } = source;
   const { usedBytes, limitBytes, policy } = memoryOf(info);
-  const keepsLatencies = versionOf(info).major >= 7 && !isBundledNode(info);
+  const keepsLatencies = serverHas(info, 'tracks-latencies');
   if (!keepsLatencies || limitBytes - usedBytes + evictableBytes(info) >= bytesForMove) return [];
   return [
     warning(

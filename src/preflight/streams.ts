@@ -19,7 +19,7 @@ import {
   infoNumber,
 } from '../protocol/text/info.ts';
 import { serverHasBug } from '../protocol/text/server-bugs.ts';
-import { isBundledNode } from '../protocol/text/server-replies.ts';
+import { serverHas } from '../protocol/text/server-replies.ts';
 import { keysIn } from '../survey/slot-keys.ts';
 import type { Connect, Flow, FragileStreams } from './facts.ts';
 import { migrateOr, note, type Rule, refusedUnless, warning } from './rule.ts';
@@ -42,7 +42,7 @@ export class StreamFinder {
   async find(flows: readonly Flow[], connect: Connect): Promise<FragileStreams[]> {
     const ofFlows = flows.map(async ({ step, way, source, target, keys }): Promise<FragileStreams[]> => {
       if (step.kind !== 'move-slots' || way !== 'atomic' || keys === 0) return [];
-      if (source === undefined || isBundledNode(source.info)) return [];
+      if (source === undefined || serverHas(source.info, 'migrates-without-fork')) return [];
       const kinds: FragileStreams['kind'][] = [];
       if ([source, target].some(({ info }) => serverHasBug(info, 'drops-pending-entries')))
         kinds.push('trimmed');

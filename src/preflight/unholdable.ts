@@ -14,7 +14,7 @@ import { VECTOR_SET } from '../protocol/rdb/vector-sets.ts';
 import { LAST_SHARED_VERSION } from '../protocol/rdb/version.ts';
 import { infoDatabases, infoExpiringHashes } from '../protocol/text/info.ts';
 import { rdbVersionOf } from '../protocol/text/releases.ts';
-import { isBundledNode, versionOf } from '../protocol/text/server-replies.ts';
+import { serverHas, versionOf } from '../protocol/text/server-replies.ts';
 import { swapDatabase } from '../transfer/live/from-db.ts';
 import type { Scope } from '../transfer/live/scope.ts';
 import type { Connect, Load, Mismatch, Route, Server, WithSource } from './facts.ts';
@@ -71,6 +71,7 @@ async function askTypes(
 
 /** Of the built-in modules only vector sets have a type, and a bundled node reads it without listing it. */
 export function modulesOf({ info, loadedModules }: Server): Modules {
-  const hasVectorSets = isBundledNode(info) || loadedModules.some(({ name }) => name === VECTOR_SET);
+  const hasVectorSets =
+    serverHas(info, 'has-unlisted-vector-sets') || loadedModules.some(({ name }) => name === VECTOR_SET);
   return [...addedModules(loadedModules), ...(hasVectorSets ? [{ name: VECTOR_SET, version: 1 }] : [])];
 }

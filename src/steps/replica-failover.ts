@@ -16,7 +16,7 @@ import { formatAddress } from '../protocol/text/addresses.ts';
 import { infoNumber, parseInfo } from '../protocol/text/info.ts';
 import type { NodeLine } from '../protocol/text/nodes.ts';
 import { hasBug } from '../protocol/text/releases.ts';
-import { isBundledNode, versionOf } from '../protocol/text/server-replies.ts';
+import { serverHas, versionOf } from '../protocol/text/server-replies.ts';
 import { tryAskNodes } from '../survey/ask-node.ts';
 import { fetchOwnNode } from '../survey/cluster-nodes.ts';
 import { isAbsent } from '../survey/presence.ts';
@@ -96,7 +96,8 @@ export async function nodesToHold(
       const offset = infoNumber(parseInfo(String(replication)), 'master_repl_offset') ?? 0;
       const server = parseInfo(String(ofServer));
       // Without that limit, even a replica that has never had a link stands for election. A bundled node does not.
-      const standsEmpty = Array.isArray(validity) && String(validity[1]) === '0' && !isBundledNode(server);
+      const standsEmpty =
+        Array.isArray(validity) && String(validity[1]) === '0' && !serverHas(server, 'stands-only-with-data');
       const isNew = offset === 0 && !always.includes(node.id) && !(standsEmpty && hasKeys);
       const canWin = isAlone || hasBug(versionOf(server), 'keeps-foreign-offset');
       if (isNew || !canWin) return 'safe';

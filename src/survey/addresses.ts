@@ -15,6 +15,7 @@ import { orWithFlag } from '../core/advice.ts';
 import { groupBy } from '../core/collections.ts';
 import { TribError } from '../core/errors.ts';
 import { ifSystemError } from '../core/expected-errors.ts';
+import { forEitherSide } from '../core/sides.ts';
 import { type Address, formatAddress, isLoopback, sameAddress } from '../protocol/text/addresses.ts';
 import { runIdOf } from '../protocol/text/history.ts';
 import { type InfoFields, parseInfo } from '../protocol/text/info.ts';
@@ -114,9 +115,11 @@ export class OnlyBalancer extends TribError {
       'connect',
       `${formatAddress(view.address)} leads to several nodes, as a load balancer does, and trib reaches none of them at its own address: ${names.slice(0, maxNamed).join(', ')}${more}.`,
       {
-        hint: orWithFlag(
-          'trib needs a connection to each node. Run it inside their network, add --proxy, or forward a port to each node and list them all.',
-          '--proxy',
+        hint: forEitherSide(({ flag }) =>
+          orWithFlag(
+            `trib needs a connection to each node. Run it inside their network, add ${flag('proxy')}, or forward a port to each node and list them all.`,
+            flag('proxy'),
+          ),
         ),
       },
     );

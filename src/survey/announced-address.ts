@@ -9,6 +9,7 @@ import { announcedBy, lineIn, type NodeView, nameOfNode } from '../cluster/model
 import { TribError } from '../core/errors.ts';
 import type { Address } from '../protocol/text/addresses.ts';
 import { isRoutable } from '../protocol/text/ips.ts';
+import { serverHas } from '../protocol/text/server-replies.ts';
 import { askNetwork, isOfThisMachine } from './peer-address.ts';
 import { askPings, isOverdue, type Pings } from './pings.ts';
 
@@ -95,7 +96,7 @@ async function portFault(pool: ClientPool, view: NodeView): Promise<PathFault | 
   }).find(([, value]) => value === own.port)?.[0];
   // A bundled node gets a port for clients when its container's ports are mapped, which cannot be seen from
   // inside.
-  if (view.isBundled && setting?.includes('client')) return undefined;
+  if (serverHas(view, 'announces-mapped-ports') && setting?.includes('client')) return undefined;
   const failure = setting && (await failureAt(pool, view.id, { host, port: own.port }));
   if (!failure || !(failure instanceof OtherServer || isRefused(failure))) return undefined;
   const found = failure instanceof OtherServer ? 'another server answers' : 'nothing listens';

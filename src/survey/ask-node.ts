@@ -39,6 +39,7 @@ import {
   isClusterDisabledError,
   isSentinelInfo,
   type ServerVersion,
+  serverHas,
   versionOf,
   versionText,
 } from '../protocol/text/server-replies.ts';
@@ -202,7 +203,7 @@ async function askView(client: NodeClient, options: AskOptions): Promise<NodeVie
   const clusterInfo = parseInfo(String(cluster));
   // A link that is being opened is listed as connected, also to an address where no node is any more.
   const hasLinks = lines.length === 1 || hasBusTraffic(nodes, clusterInfo, info);
-  client.directory.hasRealServers ||= !isBundledNode(info);
+  client.directory.noteData(serverHas(info, 'holds-test-data'));
   const linkStatus = info.get('master_link_status');
   return {
     id: own.id,

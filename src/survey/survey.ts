@@ -16,7 +16,7 @@ import { shortId } from '../core/short-id.ts';
 import { refuseSameIds } from '../plan/same-ids.ts';
 import { type Address, formatAddress, sameAddress } from '../protocol/text/addresses.ts';
 import { NodesParser } from '../protocol/text/many-nodes.ts';
-import { type ServerVersion, versionFrom } from '../protocol/text/server-replies.ts';
+import { type ServerVersion, serverHas, versionFrom } from '../protocol/text/server-replies.ts';
 import { ipsOf, notTogether, OnlyBalancer, recordsOf, SharedAddress } from './addresses.ts';
 import { type AskOptions, findNodeAt, IsSentinel, unlessFailed } from './ask-node.ts';
 import { withHumanNames } from './human-names.ts';
@@ -297,5 +297,7 @@ async function askAll(
 
 /** The version that decides how migrations are listed: bundled nodes do it like Valkey 9. */
 function migrationVersion(view: NodeView): ServerVersion {
-  return view.isBundled ? { brand: 'valkey', major: 9, minor: 0, patch: 0 } : versionFrom(view);
+  return serverHas(view, 'migrates-without-fork')
+    ? { brand: 'valkey', major: 9, minor: 0, patch: 0 }
+    : versionFrom(view);
 }

@@ -1,7 +1,7 @@
 /** Connects to the source and the target of a sync or a comparison. */
 
 import type { Context } from '../context/context.ts';
-import { say } from '../core/advice.ts';
+import { hintText, sentences } from '../core/advice.ts';
 import { TribError } from '../core/errors.ts';
 import type { Selection } from '../core/selection.ts';
 import { type Address, formatAddress } from '../protocol/text/addresses.ts';
@@ -52,8 +52,11 @@ export function openSource(
       context.pool.options.proxy &&
       !pool.options.proxy &&
       !(cause instanceof NeedsRoute || cause instanceof OnlyBalancer);
-    const more = lacksProxy ? ' To reach the source through a proxy too, add --from-proxy.' : '';
-    throw new TribError(cause.code, cause.text, { hint: say`${hint}${more}`, cause });
+    const more = 'To reach the source through a proxy too, add --from-proxy.';
+    throw new TribError(cause.code, cause.text, {
+      hint: lacksProxy ? sentences(hintText(hint), more) : hint,
+      cause,
+    });
   });
 }
 

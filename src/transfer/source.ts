@@ -6,7 +6,7 @@ import type { Peer } from '../client/peer.ts';
 import { ClientPool } from '../client/pool.ts';
 import { plainPortHint } from '../client/tls.ts';
 import type { OperationOptions } from '../context/options.ts';
-import { advice, type Hint, hintText, mapWords, orWithFlag, say, type Text } from '../core/advice.ts';
+import { advice, type Hint, orWithFlag, type Remedy, say } from '../core/advice.ts';
 import { TribError } from '../core/errors.ts';
 import type { Selection } from '../core/selection.ts';
 import { type Address, formatAddress } from '../protocol/text/addresses.ts';
@@ -85,14 +85,8 @@ export function askSourceInfo(pool: ClientPool, source: Peer): Promise<InfoField
 }
 
 /** Returns the hint of a failed connection with the flags of the source in place of those of the cluster. */
-export function hintForSource({ remedies }: TribError): Text {
-  return mapWords(hintText(remedies), (words) =>
-    words
-      .replaceAll('REDISCLI_AUTH', 'TRIB_FROM_AUTH')
-      .replace(' or --cacertdir', '')
-      .replace('--no-verify-name', '--no-from-verify-name')
-      .replaceAll(/--(?=(?:pass|user|tls|cacert|cert|key|sni|verify-name|insecure|proxy)\b)/g, '--from-'),
-  );
+export function hintForSource({ remedies }: TribError): Remedy[] {
+  return remedies.map((remedy) => remedy.ofSource ?? remedy);
 }
 
 /**

@@ -8,6 +8,7 @@
 import { groupBy } from '../../core/collections.ts';
 import { isLoopback } from '../../protocol/text/addresses.ts';
 import { ipFamily, isPrivate, isRoutable, sharedBits } from '../../protocol/text/ips.ts';
+import { serverHas } from '../../protocol/text/server-replies.ts';
 import { isFailing } from '../model/merge.ts';
 import {
   answeringNodes,
@@ -137,7 +138,7 @@ export function usesFormerAddress(view: NodeView): boolean {
   const masterId = lineIn(view, view.id)?.masterId ?? '';
   const [ip, used] = [listedIp(view, masterId), view.replication.source];
   // A bundled node behind mapped ports lists the address for clients too.
-  const isMapped = view.isBundled === true && used?.port !== lineIn(view, masterId)?.port;
+  const isMapped = serverHas(view, 'announces-mapped-ports') && used?.port !== lineIn(view, masterId)?.port;
   return view.brand !== 'valkey' && !isMapped && ip !== undefined && (used?.host ?? ip) !== ip;
 }
 
@@ -153,7 +154,7 @@ export function usesFormerPort(
 ): boolean {
   const master = lineIn(view, lineIn(view, view.id)?.masterId ?? '');
   const used = view.replication.source;
-  if (view.isBundled === true || used === undefined || master === undefined) return false;
+  if (serverHas(view, 'announces-mapped-ports') || used === undefined || master === undefined) return false;
   const port = dataPortOf(ofMaster, own?.replication ?? 'plain', master.port);
   return listedIp(view, master.id) !== undefined && used.port !== port && used.port !== master.port;
 }

@@ -34,7 +34,7 @@ export function pathEndOf(
 }
 
 function knowsOnePort(view: NodeView | undefined): boolean {
-  return view !== undefined && view.isBundled !== true && !hasTrait(versionFrom(view), 'knows-both-ports');
+  return view !== undefined && !hasTrait(versionFrom(view), 'knows-both-ports');
 }
 
 /** Why these nodes cannot all open links to each other. The bus verifies certificates whatever tls-auth-clients says. */

@@ -104,7 +104,7 @@ function differingUsers(all: readonly ClusterNode[], seeds: string): Finding[] {
   const kinds = [
     ...grouped(
       all,
-      ({ view }) => view?.users && `${view.version} ${view.isBundled} ${[...view.users].join('\n')}`,
+      ({ view }) => view?.users && `${view.version} ${shortVersion(view)} ${[...view.users].join('\n')}`,
     ).values(),
   ];
   const remedies = [
@@ -120,7 +120,7 @@ function differingUsers(all: readonly ClusterNode[], seeds: string): Finding[] {
     for (const name of wanted.keys()) compared.add(name);
     return kinds.flatMap((nodes) => {
       const view = nodes[0]?.view;
-      const isSameServer = view?.version === model?.version && view?.isBundled === model?.isBundled;
+      const isSameServer = view?.version === model?.version && shortVersion(view) === shortVersion(model);
       const { missing, different } = compareUsers(wanted, view?.users ?? wanted, isSameServer);
       // A different requirepass has a finding of its own.
       const changed = different.filter(

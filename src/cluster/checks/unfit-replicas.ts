@@ -10,7 +10,7 @@ import { addedModules, lackingModules, namesOfModules } from '../../protocol/mod
 import { familyOfVersion, LAST_SHARED_VERSION, readsRdbVersion } from '../../protocol/rdb/version.ts';
 import type { InfoFields } from '../../protocol/text/info.ts';
 import { rdbVersionOf } from '../../protocol/text/releases.ts';
-import { isBundledNode, nameOfServer, versionFrom, versionOf } from '../../protocol/text/server-replies.ts';
+import { nameOfServer, serverHas, versionFrom } from '../../protocol/text/server-replies.ts';
 import { type Finding, finding } from '../findings/finding.ts';
 import { isUp } from '../model/node-state.ts';
 import type { NodeView, Topology } from '../model/topology.ts';
@@ -45,11 +45,9 @@ export function findUnfitReplicas(topology: Topology): Finding[] {
 }
 
 function ofDisk(info: InfoFields, { settings, address }: NodeView, seed: string): Flaw[] {
-  // Unless it has replica-ignore-disk-write-errors.
-  const crashes =
-    versionOf(info).major >= 7 && !isBundledNode(info)
-      ? 'can crash at the next write of its master, and '
-      : '';
+  const crashes = serverHas(info, 'stops-at-disk-errors')
+    ? 'can crash at the next write of its master, and '
+    : '';
   const flaws = writeRefusalsOf(info, settings ?? new Map(), address, seed)
     .filter(({ code }) => code === 'MISCONF')
     .map(({ reason, remedy }) => ({
@@ -78,7 +76,7 @@ function ofModules({ modules = [] }: NodeView, master: NodeView): Flaw[] {
 
 /** By the table of releases, so that no command is needed. */
 function ofFormat(replica: NodeView, master: NodeView): Flaw[] {
-  if (replica.isBundled || master.isBundled) return [];
+  if (serverHas(replica, 'converts-formats') || serverHas(master, 'converts-formats')) return [];
   const written = rdbVersionOf(versionFrom(master));
   // Valkey writes an older format for a replica that needs it.
   const oldest = familyOfVersion(written) === 'valkey' ? LAST_SHARED_VERSION : written;

@@ -11,9 +11,7 @@ export function shortVersion(view: NodeView | undefined): string | undefined {
 }
 
 export function findUntestedVersions(topology: Topology): Finding[] {
-  const untested = viewsOf(topology).filter(
-    (view) => view.version !== '' && !view.isBundled && !isTested(versionFrom(view)),
-  );
+  const untested = viewsOf(topology).filter((view) => view.version !== '' && !isTested(versionFrom(view)));
   return [...groupBy(untested, nameOfServer)].map(([server, views]) => {
     const newer = isNewerThanKnown(versionFrom(views[0])) ? ', which is newer than it' : '';
     const message = `trib was not tested with ${server}${newer}: ${listNodes(views)}.`;

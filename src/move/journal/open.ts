@@ -19,7 +19,7 @@ import { isFinishedElsewhere } from './left.ts';
 
 /** Returns the folder for journals. The data of bundled nodes needs none, unless the move is durable. */
 export function journalDirOf({ options, pool }: Context, isDurable = false): string | undefined {
-  const needsFolder = isDurable || pool.directory.hasRealServers;
+  const needsFolder = isDurable || pool.directory.hasRealData;
   return options.journalDir ?? (needsFolder ? folderOfTrib('XDG_STATE_HOME') : undefined);
 }
 

@@ -8,7 +8,7 @@ import type { MoveAttempt } from '../../losses/evidence/records.ts';
 import type { Plan } from '../../plan/plan.ts';
 import { nameSlots, SlotSet } from '../../protocol/slots/slot-set.ts';
 import { isSameRun } from '../../protocol/text/history.ts';
-import { isBundledNode, versionOf } from '../../protocol/text/server-replies.ts';
+import { serverHas } from '../../protocol/text/server-replies.ts';
 import { askInfo, askWrites, transfersOf } from '../../survey/removals.ts';
 import { readBatches } from '../journal/batches.ts';
 import type { Journal } from '../journal/journal.ts';
@@ -59,8 +59,7 @@ async function mayHaveRevived(
   if (node === undefined || !isSameRun(source, node.view)) return true;
   const info = await askInfo(pool.at(node));
   if (info === undefined) return true;
-  // Redis 6 and the bundled node do not count an IOERR as a failed call.
-  const countsFailures = versionOf(info).major >= 7 && !isBundledNode(info);
+  const countsFailures = serverHas(info, 'counts-failed-migrates');
   if (countsFailures && transfersOf(info).failed === source.transfers?.failed) return false;
   return (await askWrites(pool.at(node), source.counters, info)).mayHaveRemoved;
 }

@@ -9,12 +9,13 @@ import { answeringMasters } from '../../cluster/slots/slot-facts.ts';
 import { advice, type Remedy } from '../../core/advice.ts';
 import { groupBy, minBy } from '../../core/collections.ts';
 import { hasTrait } from '../../protocol/text/releases.ts';
-import { versionFrom } from '../../protocol/text/server-replies.ts';
+import { serverHas, versionFrom } from '../../protocol/text/server-replies.ts';
 
 /** Empty if the user may not run CLUSTER MYSHARDID. */
 export async function shardIdFindings(pool: ClientPool, topology: Topology): Promise<Finding[]> {
   const masters = answeringMasters(topology).filter(
-    ({ view }) => view !== undefined && !view.isBundled && hasTrait(versionFrom(view), 'shard-ids'),
+    ({ view }) =>
+      view !== undefined && !serverHas(view, 'renews-shard-ids') && hasTrait(versionFrom(view), 'shard-ids'),
   );
   const ask = async (node: ClusterNode) => {
     const [reply] = await pool

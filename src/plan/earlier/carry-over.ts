@@ -13,7 +13,7 @@ import { stepsOf } from '../steps/kinds.ts';
 import type { NodeRef } from '../steps/step-kind.ts';
 import { idsOf } from '../steps/step-kind.ts';
 import { agreementOf } from '../steps/waits.ts';
-import { followersOfLastSlot } from './half-done.ts';
+import { doneMovesOf, followersOfLastSlot } from './half-done.ts';
 
 /** The earlier run of a request in the present cluster. */
 export interface EarlierWork {
@@ -38,7 +38,13 @@ export function withEarlierWork(plan: Plan, earlier: EarlierWork): Plan {
   const wait = stepsOf(earlier.plan.steps, 'wait-agreement').at(-1);
   if (steps.length === 0 && wait !== undefined) steps.push(agreementOf(earlier.actual, wait));
   const options = stillDurable(plan.options, earlier.plan);
-  return { ...plan, ...recordsOf(earlier), options, steps: [...steps, ...compactionRules(earlier)] };
+  return {
+    ...plan,
+    ...recordsOf(earlier),
+    ...doneMovesOf(earlier.plan, earlier.actual),
+    options,
+    steps: [...steps, ...compactionRules(earlier)],
+  };
 }
 
 /** Returns what a further repetition must know, and could not read from the steps of the new plan. */

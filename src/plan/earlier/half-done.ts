@@ -33,6 +33,20 @@ export function isJoinedBy(plan: Plan | undefined, { id }: Pick<ClusterNode, 'id
   return plan !== undefined && joining.every(({ node }) => node.id === id);
 }
 
+/** Returns the field that records the moves which are done, for a plan that will not have these steps any more. */
+export function doneMovesOf(
+  plan: Plan,
+  topology: Topology,
+  dropped = plan.steps,
+): Pick<Plan, 'earlierMoves'> {
+  const moved = slotsAtTarget(plan, topology);
+  const done = stepsOf(dropped, 'move-slots')
+    .map(({ source, slots }) => ({ sourceId: source.id, slots: moved.within(slots).ranges() }))
+    .filter(({ slots }) => slots.length > 0);
+  const earlierMoves = [...(plan.earlierMoves ?? []), ...done];
+  return earlierMoves.length === 0 ? {} : { earlierMoves };
+}
+
 /** Slots that the plan moves and that their target owns already. */
 export function slotsAtTarget(plan: Plan, topology: Topology): SlotSet {
   const doubtful = slotsInDoubt(topology);

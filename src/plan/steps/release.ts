@@ -15,12 +15,7 @@ export interface Release {
 
 /** True for a replica that would be a second master in the shard of its former one, where CLUSTER SHARDS hides its slots. */
 export function keepsShardId({ role, view }: ClusterNode): boolean {
-  return (
-    role === 'replica' &&
-    view !== undefined &&
-    view.isBundled !== true &&
-    hasBug(versionFrom(view), 'keeps-shard-id')
-  );
+  return role === 'replica' && view !== undefined && hasBug(versionFrom(view), 'keeps-shard-id');
 }
 
 export function needsNewId(node: NodeRef): string {

@@ -5,7 +5,7 @@
 
 import { ByteReader } from '../../core/bytes.ts';
 import type { InfoFields } from '../text/info.ts';
-import { isBundledNode, versionOf } from '../text/server-replies.ts';
+import { serverHas, versionOf } from '../text/server-replies.ts';
 import { readLength } from './lengths.ts';
 import type { RawObject } from './raw-object.ts';
 import type { RdbKey } from './scanner.ts';
@@ -23,7 +23,8 @@ interface Overhead {
 const overheads = new WeakMap<InfoFields, Overhead>();
 
 function overheadOf(server: InfoFields): Overhead {
-  if (isBundledNode(server)) return { key: 116, expiry: 48, element: 90, unpacks: true };
+  if (serverHas(server, 'stores-javascript-objects'))
+    return { key: 116, expiry: 48, element: 90, unpacks: true };
   const { brand, major, minor } = versionOf(server);
   // Valkey 8.1 and Redis 8.2 store the name of a key inside its object.
   if (major > 8 || (major === 8 && minor >= (brand === 'valkey' ? 1 : 2)))

@@ -1,11 +1,11 @@
 /** Decides from the INFO of a server whether trib must avoid one of the bugs in releases.ts. */
 import { type InfoFields, infoVolatileKeys } from './info.ts';
-import { type Bug, hasBug, hasTrait } from './releases.ts';
-import { brandedVersion, isBundledNode, versionOf } from './server-replies.ts';
+import { hasBug, hasTrait } from './releases.ts';
+import { brandedVersion, serverHas, versionOf } from './server-replies.ts';
+import type { Bug } from './traits.ts';
 
-/** The bundled node reports the version of a Redis, but has none of its code. */
 export function serverHasBug(info: InfoFields, bug: Bug): boolean {
-  return hasBug(versionOf(info), bug) && !isBundledNode(info);
+  return hasBug(versionOf(info), bug);
 }
 
 /** True if reading a key of a slot that this master migrates can crash it. Needs the default sections of INFO. */
@@ -42,7 +42,8 @@ export function hasShortLengths(info: InfoFields): boolean {
 
 /** True if the target reads the listpack entries of the source. Releases that have fixed the bug read both forms. */
 export function readsLengthsOf(source: InfoFields, target: InfoFields): boolean {
-  if (hasShortLengths(source) === hasShortLengths(target) || isBundledNode(target)) return true;
+  if (hasShortLengths(source) === hasShortLengths(target) || serverHas(target, 'converts-formats'))
+    return true;
   const version = versionOf(target);
   const [major, minor] = version.brand === 'redis' ? [8, 8] : [9, 1];
   return !hasShortLengths(target) && (version.major - major || version.minor - minor) >= 0;

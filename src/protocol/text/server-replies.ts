@@ -2,9 +2,11 @@
  * Recognises error replies and versions of servers. Each entry names its source in Redis or Valkey.
  * test/protocol/text/server-replies.engines.test.ts compares them with real servers.
  */
+
 import type { Address } from './addresses.ts';
 import type { InfoFields } from './info.ts';
 import { hasTrait, type ServerVersion } from './releases.ts';
+import type { Trait } from './traits.ts';
 
 function matching(pattern: RegExp): (text: string) => boolean {
   return (text) => pattern.test(text);
@@ -201,13 +203,19 @@ export function versionOf(info: InfoFields): ServerVersion {
   return versionFrom({
     version: versionText(info),
     brand: info.has('valkey_version') ? 'valkey' : 'redis',
+    isBundled: isBundledNode(info),
   });
 }
 
+/** True if the server has the trait. It is given by its INFO, or by its view. */
+export function serverHas(server: InfoFields | Server, trait: Trait): boolean {
+  return hasTrait('version' in server ? versionFrom(server) : versionOf(server), trait);
+}
+
 /** Parses "9.1.2". */
-export function versionFrom({ version, brand = 'redis' }: Server): ServerVersion {
+export function versionFrom({ version, brand = 'redis', isBundled }: Server): ServerVersion {
   const [major = 0, minor = 0, patch = 0] = version.split('.').map((part) => Number.parseInt(part, 10) || 0);
-  return { brand, major, minor, patch };
+  return { brand, major, minor, patch, ...(isBundled && { isBundled }) };
 }
 
 /**

@@ -10,6 +10,7 @@ import type { TakeOver } from '../../plan/steps/failover.ts';
 import { stepsOf } from '../../plan/steps/kinds.ts';
 import { nameOfRef } from '../../plan/steps/step-kind.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
+import { serverHas } from '../../protocol/text/server-replies.ts';
 import { untilAppendOnlyFile } from '../../routines/append-only-file.ts';
 import { askNode } from '../../survey/ask-node.ts';
 import { probeClientPort, proberFor } from '../../transfer/migrate/probe-port.ts';
@@ -35,7 +36,7 @@ export async function takeOver(
     // Until then, a crash of the new master would leave its shard empty.
     await untilAppendOnlyFile(context.pool.at(node), context);
     // A bundled node that is alone does not count as a minority.
-    if (!before.isBundled) await untilRejoinDelayEnds(node, joinedMs, context);
+    if (!serverHas(before, 'serves-at-once')) await untilRejoinDelayEnds(node, joinedMs, context);
     await beforePromotion?.();
     return await failover({ kind: 'failover', replica: node, master, way: 'manual' }, context);
   } catch (error) {

@@ -16,6 +16,7 @@ import { Interrupted, TribError } from '../../core/errors.ts';
 import { refTo } from '../../plan/plan.ts';
 import type { Failover } from '../../plan/steps/failover.ts';
 import type { FailBack } from '../../plan/steps/restart.ts';
+import { serverHas } from '../../protocol/text/server-replies.ts';
 import { failover } from '../failover/run.ts';
 import { copyInFull } from './full-copy.ts';
 import { type Observer, observing } from './observer.ts';
@@ -28,8 +29,9 @@ const minUptimeSeconds = 3;
 
 /** Why a replica should not take over yet. */
 export function whyUnfit(replica: ClusterNode, observer: Observer): string | undefined {
-  const { isBundled, uptimeSeconds = minUptimeSeconds } = replica.view ?? {};
-  const isYoung = !isBundled && uptimeSeconds < minUptimeSeconds;
+  const { uptimeSeconds = minUptimeSeconds } = replica.view ?? {};
+  const isYoung =
+    uptimeSeconds < minUptimeSeconds && !(replica.view && serverHas(replica.view, 'serves-at-once'));
   return observer.whyBehind(replica) ?? (isYoung ? `${nameOfNode(replica)} has just started` : undefined);
 }
 

@@ -49,13 +49,10 @@ export async function refuseOtherSetup(before: NodeSetup, observer: Observer): P
   );
   const faults: { readonly text: string; readonly remedy: Text }[] = [];
   const seeds = seedsOf(topology);
-  const other = topology.nodes.find(
-    ({ id, view }) => view && id !== now.node.id && !earlier.some(({ node }) => node.id === id),
-  );
   if (users.some((user) => !models.some((model) => showsChangeOf(user, model, before, now))))
     faults.push({
       text: `with other users than before (${listOf('user', users)})`,
-      remedy: say`To give it the former users, and save them on all nodes: ${advice`trib acl sync ${seeds} --from ${other ? nameOfNode(other) : 'NODE'} --prune --rewrite --yes`}`,
+      remedy: await remedyForUsers(before, observer),
     });
   const hasLostToo = ({ step, node }: Model): boolean =>
     step.hadPersistence === lacking?.setting[0] && persistenceOf(node) !== step.hadPersistence;
@@ -76,6 +73,17 @@ export async function refuseOtherSetup(before: NodeSetup, observer: Observer): P
       ),
     ],
   });
+}
+
+/** The former users can only be copied from a node that still has them. */
+async function remedyForUsers(before: NodeSetup, observer: Observer): Promise<Text> {
+  const { topology } = observer;
+  const others = topology.nodes.filter(({ id, view }) => view && id !== before.node.id);
+  const setups = await Promise.all(others.map((node) => askNodeSetup(node, observer)));
+  const model = setups.find((one) => one.users && differingUsers(before, one).length === 0);
+  if (model === undefined)
+    return 'No other node has its former users. If they are needed, set them again with ACL SETUSER, and save them.';
+  return say`To give it the former users, and save them on all nodes: ${advice`trib acl sync ${seedsOf(topology)} --from ${nameOfNode(model.node)} --prune --rewrite --yes`}`;
 }
 
 /** True if the restart of the model has done to this user what the present restart has. */

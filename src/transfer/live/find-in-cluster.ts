@@ -6,6 +6,7 @@ import type { ClientPool } from '../../client/pool.ts';
 import { isFailing } from '../../cluster/model/merge.ts';
 import { advice, say } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
+import { forEitherSide } from '../../core/sides.ts';
 import { SLOT_COUNT } from '../../protocol/slots/key-slot.ts';
 import { rangesOf, SlotSet } from '../../protocol/slots/slot-set.ts';
 import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
@@ -98,7 +99,10 @@ export async function findInCluster(
   throw new NeedsRoute(error.text, {
     reason: error.reason,
     node: error.node,
-    hint: 'Other nodes are connected to it. Add --proxy, or list a forwarded port for each node.',
+    hint: forEitherSide(
+      ({ flag }) =>
+        `Other nodes are connected to it. Add ${flag('proxy')}, or list a forwarded port for each node.`,
+    ),
   });
 }
 

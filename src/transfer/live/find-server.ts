@@ -9,6 +9,7 @@ import type { ClientPool } from '../../client/pool.ts';
 import { describeServer, OtherServer } from '../../client/proof.ts';
 import { orWithFlag, say } from '../../core/advice.ts';
 import type { TribError } from '../../core/errors.ts';
+import { forEitherSide } from '../../core/sides.ts';
 import { type Address, formatAddress, sameAddress } from '../../protocol/text/addresses.ts';
 import { replicationIdsOf } from '../../protocol/text/history.ts';
 import { type InfoFields, infoKeyCount, infoNumber, infoReplicas } from '../../protocol/text/info.ts';
@@ -141,7 +142,12 @@ function aboutMasterOf(replica: Address): (error: unknown) => never {
       {
         reason: error.reason,
         node: error.node,
-        hint: orWithFlag('If the master runs, add --proxy, or list a forwarded port for it too.', '--proxy'),
+        hint: forEitherSide(({ flag }) =>
+          orWithFlag(
+            `If the master runs, add ${flag('proxy')}, or list a forwarded port for it too.`,
+            flag('proxy'),
+          ),
+        ),
       },
     );
   };

@@ -12,12 +12,7 @@ import {
 } from '../../protocol/rdb/version.ts';
 import { type InfoFields, infoDatabases } from '../../protocol/text/info.ts';
 import { isNewerThanKnown, rdbVersionOf } from '../../protocol/text/releases.ts';
-import {
-  brandedVersion,
-  isBundledNode,
-  isNoFunction,
-  versionOf,
-} from '../../protocol/text/server-replies.ts';
+import { brandedVersion, isNoFunction, serverHas, versionOf } from '../../protocol/text/server-replies.ts';
 import { askSizes, sampleDatabase } from '../../survey/key-samples.ts';
 
 const noType = 0xff;
@@ -35,7 +30,9 @@ export async function readsFormatOf(source: NodeClient, target: NodeClient): Pro
 /** A bundled node writes an old format, except for hashes whose fields expire. True if the target cannot read those. */
 export function lacksFieldExpiry(source: InfoFields, target: InfoFields): boolean {
   return (
-    isBundledNode(source) && !isBundledNode(target) && rdbVersionOf(versionOf(target)) <= LAST_SHARED_VERSION
+    serverHas(source, 'converts-formats') &&
+    !serverHas(target, 'converts-formats') &&
+    rdbVersionOf(versionOf(target)) <= LAST_SHARED_VERSION
   );
 }
 
@@ -69,7 +66,7 @@ export function probeOf(version: number): Buffer {
  * is denied or missing. A server that is newer than the table shows it only if it has a key.
  */
 export async function askWrittenVersion(client: NodeClient, info: InfoFields): Promise<number | undefined> {
-  if (isBundledNode(info)) return RDB_VERSION_WRITTEN;
+  if (serverHas(info, 'converts-formats')) return RDB_VERSION_WRITTEN;
   const [payload] = await client.pipeline([['FUNCTION', 'DUMP']], { repeatable: true });
   if (Buffer.isBuffer(payload) && payload.length >= DUMP_FOOTER_BYTES) return versionIn(payload);
   return isNewerThanKnown(versionOf(info)) ? versionOfSomeKey(client) : rdbVersionOf(versionOf(info));
@@ -93,7 +90,7 @@ export async function askReadsVersion(
   info: InfoFields,
   version: number,
 ): Promise<boolean> {
-  if (isBundledNode(info)) return isVersionOfBundledNode(version);
+  if (serverHas(info, 'converts-formats')) return isVersionOfBundledNode(version);
   const own = (await askWrittenVersion(client, info)) ?? rdbVersionOf(versionOf(info));
   if (readsRdbVersion(own, version)) return true;
   // Valkey accepts other versions with "rdb-version-check relaxed".

@@ -7,7 +7,7 @@ import { LAST_SHARED_VERSION, REDIS_8_VERSION, VALKEY_RDB_VERSION } from '../../
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import type { InfoFields } from '../../protocol/text/info.ts';
 import { isNewerThanKnown, rdbVersionOf } from '../../protocol/text/releases.ts';
-import { brandedVersion, isBundledNode, versionOf } from '../../protocol/text/server-replies.ts';
+import { brandedVersion, serverHas, versionOf } from '../../protocol/text/server-replies.ts';
 import { askWrittenVersion } from './format.ts';
 
 export interface ServerFormat<Node = Peer> {
@@ -16,7 +16,7 @@ export interface ServerFormat<Node = Peer> {
   readonly name: string;
   /** Newest payload version that RESTORE accepts. */
   readonly payloadVersion: number;
-  readonly isBundled: boolean;
+  readonly convertsFormats: boolean;
 }
 
 /** Throws a TribError. */
@@ -31,7 +31,7 @@ export async function formatsOf<Node extends Peer>(
         node,
         name: `${formatAddress(node.address)} (${brandedVersion(info)})`,
         payloadVersion: await askNewestVersion(pool.at(node), info),
-        isBundled: isBundledNode(info),
+        convertsFormats: serverHas(info, 'converts-formats'),
       };
     }),
   );
@@ -40,7 +40,7 @@ export async function formatsOf<Node extends Peer>(
 }
 
 async function askNewestVersion(client: NodeClient, info: InfoFields): Promise<number> {
-  if (isBundledNode(info)) {
+  if (serverHas(info, 'converts-formats')) {
     // With times to live for hash fields it reads all formats, although its version is one of an older Redis.
     const reply = await client.callOrFail(['COMMAND', 'INFO', 'hexpire'], { repeatable: true });
     if (Array.isArray(reply) && Array.isArray(reply[0])) return VALKEY_RDB_VERSION;
@@ -54,7 +54,7 @@ async function askNewestVersion(client: NodeClient, info: InfoFields): Promise<n
 /** Versions can only be compared within a family. */
 function inRedisFamily<Node>(format: ServerFormat<Node>): ServerFormat<Node> {
   if (format.payloadVersion < VALKEY_RDB_VERSION) return format;
-  return { ...format, payloadVersion: format.isBundled ? REDIS_8_VERSION : LAST_SHARED_VERSION };
+  return { ...format, payloadVersion: format.convertsFormats ? REDIS_8_VERSION : LAST_SHARED_VERSION };
 }
 
 /** Newest version that all masters accept: slots may move to any of them during a restore. */

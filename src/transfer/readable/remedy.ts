@@ -2,7 +2,7 @@
 import { readsRdbVersion } from '../../protocol/rdb/version.ts';
 import type { InfoFields } from '../../protocol/text/info.ts';
 import { newestRdbVersion, rdbVersionOf } from '../../protocol/text/releases.ts';
-import { brandedVersion, isBundledNode, versionOf } from '../../protocol/text/server-replies.ts';
+import { brandedVersion, serverHas, versionOf } from '../../protocol/text/server-replies.ts';
 
 export function remedyForFormat(targetName: string, source: InfoFields, target: InfoFields): string {
   return upgradeHelps(source, target)
@@ -12,7 +12,7 @@ export function remedyForFormat(targetName: string, source: InfoFields, target: 
 
 /** Redis and Valkey do not read each other's formats from after the fork, and the bundled node has no newer release. */
 function upgradeHelps(source: InfoFields, target: InfoFields): boolean {
-  if (isBundledNode(source)) return true;
-  if (isBundledNode(target)) return false;
+  if (serverHas(source, 'converts-formats')) return true;
+  if (serverHas(target, 'converts-formats')) return false;
   return readsRdbVersion(newestRdbVersion(versionOf(target).brand), rdbVersionOf(versionOf(source)));
 }

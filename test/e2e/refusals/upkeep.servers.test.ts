@@ -101,7 +101,11 @@ describe('A rolling restart', () => {
       const { plan } = await restart({ seeds: seed, dryRun: true });
       assert(plan);
       await expect(apply({ plan, restartNode: onlyReplica })).rejects.toThrow('No route to host');
-      await expect(apply({ plan, restartNode })).rejects.toThrow(text);
+      await expect(apply({ plan, restartNode })).rejects.toMatchObject({
+        message: expect.stringContaining(text),
+        // No other node has the user, so copying the users would not help.
+        hint: expect.not.stringContaining('acl sync'),
+      });
     },
   );
 

@@ -1,6 +1,5 @@
 import { expect, it } from 'vitest';
 import { parseInfo } from '../../../src/protocol/text/info.ts';
-import type { Bug } from '../../../src/protocol/text/releases.ts';
 import {
   canLockWrites,
   canRewrite,
@@ -8,6 +7,7 @@ import {
   serverHasBug,
   whyNoRewrite,
 } from '../../../src/protocol/text/server-bugs.ts';
+import type { Bug } from '../../../src/protocol/text/traits.ts';
 
 /** "v9.0.3" is a Valkey. */
 const infoOf = (version: string, ...fields: string[]) =>

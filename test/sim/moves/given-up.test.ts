@@ -72,6 +72,33 @@ describe.each(Object.keys(lines))('A %s that is stopped', (command) => {
   });
 });
 
+it.each([
+  ['reshard', 'resume'],
+  ['rebalance', 'resume'],
+  ['rebalance', 'its own line'],
+  ['scale', 'its own line'],
+])('A %s that is stopped, and stopped twice more in %s, goes back all the way', async (command, again) => {
+  const scene = await start({ spares: command === 'scale' ? 2 : 0 });
+  const { cluster, source, third } = scene;
+  const slots = Array.from({ length: 1000 }, (_, at) => (at < 150 ? 2 * at : 16 * at));
+  for (const slot of slots) await cluster.ownersOf(slot)[0]?.call('SET', keyOf(slot, 100), 1);
+  const owners = () => slots.map((slot) => cluster.ownersOf(slot)[0]?.address);
+  const first = owners();
+  const line = [command, third.address, ...(lines[command]?.(scene).split(' ') ?? []), '--rate=10', '--yes'];
+  const later = again === 'resume' ? ['resume', third.address, '--yes'] : line;
+  let stderr = '';
+  for (const words of [line, later, later]) {
+    const trib = startTrib(world(), words);
+    void whenSent(source, /MIGRATE/, () => trib.kill('SIGINT'));
+    ({ stderr } = await trib.exited);
+  }
+  expect(stderr.includes('into a replica'), stderr).toBe(command === 'scale');
+  for (const [, ...words] of commandsAfter('Or go back', stderr))
+    expect(await startTrib(world(), words).exited, stderr).toMatchObject({ code: 0 });
+  await cluster.untilQuiet();
+  expect(owners()).toEqual(first);
+});
+
 it('Scattered slots go back by a plan', async () => {
   const { source, target, third, cluster } = await start();
   const slots = Array.from({ length: 200 }, (_, at) => 10 + 2 * at);

@@ -131,11 +131,7 @@ const measures: Record<
         { hint: 'For --monitor, the ACL user needs +command +monitor.' },
       );
     emit(note(`Sampling with MONITOR for up to ${formatDuration(measureMs)}. ${monitorCost}`));
-    if (
-      masters.some(
-        ({ view }) => view && !view.isBundled && hasTrait(versionFrom(view), 'measures-key-traffic'),
-      )
-    )
+    if (masters.some(({ view }) => view && hasTrait(versionFrom(view), 'measures-key-traffic')))
       emit(
         note('For the table of bytes, leave out --monitor: it comes from HOTKEYS, which also costs less.'),
       );
