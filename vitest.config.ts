@@ -4,6 +4,7 @@ import { defineConfig, type Plugin, type TestProjectConfiguration } from 'vitest
 import { LongestFirst } from './test/tiers/order.ts';
 import { earlyServers, knownServers, selectedEngines, tagsFilterFor } from './test/tiers/servers.ts';
 import { filesOf, type Tier } from './test/tiers/table.ts';
+import { workers } from './test/tiers/workers.ts';
 
 /**
  * Applies TRIB_ENGINES to the server tier; the option --tagsFilter would apply to all. Projects with different plugins
@@ -29,9 +30,8 @@ const announceImports: Plugin = {
 
 function projectOf(tier: Tier, mode: string, setupFiles: string[] = []): TestProjectConfiguration {
   const include = filesOf(tier, mode).map((file) => `test/${file}`);
-  // Servers are separate processes and tests wait for them: two workers leave a third of two cores idle, four tighten timeouts.
   // `npm test` hardly waits, and each worker loads src/ again.
-  const maxWorkers = mode === 'quick' ? Math.min(3, availableParallelism()) : 3;
+  const maxWorkers = mode === 'quick' ? Math.min(3, availableParallelism()) : workers;
   return { extends: true, test: { name: tier, provide: { tier, mode }, maxWorkers, include, setupFiles } };
 }
 

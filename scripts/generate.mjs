@@ -4,8 +4,8 @@ import { readFile, writeFile } from 'node:fs/promises';
 import { relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { Plugin } from '@oclif/core';
+import { exitCodeTable } from '../src/cli/help/exit-code-table.ts';
 import { commandsPage } from './command-reference.mjs';
-import { loadSource } from './load-source.mjs';
 import { nodeReference } from './node-reference.mjs';
 import { reasonReference } from './reason-reference.mjs';
 
@@ -25,10 +25,7 @@ function sorted(value, name) {
   return Object.fromEntries(keys.map((key) => [key, sorted(value[key], key)]));
 }
 
-async function exitCodeReference() {
-  const { exitCodeTable } = await loadSource(root, 'exit-codes', [
-    "export { exitCodeTable } from './src/cli/help/exit-code-table.ts';",
-  ]);
+function exitCodeReference() {
   return [
     '| code | meaning | what you do |',
     '| --- | --- | --- |',
@@ -47,9 +44,9 @@ const manifest = await loadManifest();
 const files = {
   'oclif.manifest.json': `${JSON.stringify(sorted(manifest), undefined, 2)}\n`,
   'docs/reference/commands.md': commandsPage(manifest),
-  'docs/safety.md': await safetyPage(await exitCodeReference()),
-  'docs/reference/reasons.md': await reasonReference(root),
-  ...(await nodeReference(root)),
+  'docs/safety.md': await safetyPage(exitCodeReference()),
+  'docs/reference/reasons.md': reasonReference(),
+  ...nodeReference(),
 };
 const check = process.argv.includes('--check');
 for (const [name, text] of Object.entries(files)) {

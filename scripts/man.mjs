@@ -2,16 +2,13 @@
 import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { loadSource } from './load-source.mjs';
+import { helpTopics } from '../src/cli/help/topics.ts';
 import { manPages } from './man-pages.mjs';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 const readJson = async (name) => JSON.parse(await readFile(`${root}${name}`, 'utf8'));
 
 const { oclif } = await readJson('package.json');
-const { helpTopics } = await loadSource(root, 'help-topics', [
-  "export { helpTopics } from './src/cli/help/topics.ts';",
-]);
 const pages = manPages(await readJson('oclif.manifest.json'), {
   topics: helpTopics,
   description: oclif.description,

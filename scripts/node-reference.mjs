@@ -1,16 +1,12 @@
 // Generates the reference pages of the node: commands with their arguments, and directives.
-import { loadSource } from './load-source.mjs';
 
-const loadTables = (root) =>
-  loadSource(root, 'node', [
-    "export { categoriesOf } from './src/node/commands/table/categories.ts';",
-    "export { argumentsOf } from './src/node/commands/table/docs.ts';",
-    "export { deprecations } from './src/node/commands/table/retired.ts';",
-    "export { usageOf } from './src/node/commands/table/syntax.ts';",
-    "export { createCommandTable } from './src/node/commands/table/table.ts';",
-    "export { allRows } from './src/node/command-list.ts';",
-    "export { directiveTable } from './src/node/config/directives.ts';",
-  ]);
+import { allRows } from '../src/node/command-list.ts';
+import { categoriesOf } from '../src/node/commands/table/categories.ts';
+import { argumentsOf } from '../src/node/commands/table/docs.ts';
+import { deprecations } from '../src/node/commands/table/retired.ts';
+import { usageOf } from '../src/node/commands/table/syntax.ts';
+import { createCommandTable } from '../src/node/commands/table/table.ts';
+import { directiveTable } from '../src/node/config/directives.ts';
 
 /** Escapes text for a table cell. */
 const cell = (text) => text.replaceAll('|', '\\|');
@@ -45,7 +41,7 @@ const releases = (since) =>
     .replace(/\.0(?=,|$)/g, '')
     .replace(',', ', ');
 
-function commandRow(command, { categoriesOf, argumentsOf, usageOf, deprecations }) {
+function commandRow(command) {
   const words = command.fullName.toUpperCase().replace('|', ' ');
   const deprecation = deprecations[command.fullName];
   const usage = `${words} ${command.subcommands ? 'subcommand ...' : usageOf(argumentsOf(command.fullName))}`;
@@ -68,9 +64,9 @@ const groupNames = {
   scripting: 'scripts and functions',
 };
 
-function commandTables(tables) {
+function commandTables() {
   const groups = new Map();
-  for (const command of tables.createCommandTable(tables.allRows).rows)
+  for (const command of createCommandTable(allRows).rows)
     groups.set(command.group, [...(groups.get(command.group) ?? []), command]);
   const head = ['command', 'arity', 'flags', 'categories', 'keys', 'since'];
   return [...groups.keys()].sort().map((group) => {
@@ -78,12 +74,12 @@ function commandTables(tables) {
     const every = commands.flatMap((command) => [command, ...(command.subcommands ?? [])]);
     return `## Commands: ${groupNames[group] ?? group}\n\n${table(
       head,
-      every.map((command) => commandRow(command, tables)),
+      every.map((command) => commandRow(command)),
     )}`;
   });
 }
 
-function directiveTables({ directiveTable }) {
+function directiveTables() {
   const directives = directiveTable().filter(({ hidden }) => !hidden);
   const changeable = ({ immutable, protected: guarded }) =>
     immutable ? 'at the start' : guarded ? 'CONFIG SET, with enable-protected-configs' : 'CONFIG SET';
@@ -104,9 +100,8 @@ function directiveTables({ directiveTable }) {
   ];
 }
 
-/** Returns the pages about commands and directives by file name. `root` is the project folder with a trailing slash. */
-export async function nodeReference(root) {
-  const tables = await loadTables(root);
+/** Returns the pages about commands and directives by file name. */
+export function nodeReference() {
   const page = (...parts) => `${parts.join('\n\n')}\n`;
   const origin = '<!-- Generated from the tables of the node by scripts/generate.mjs. -->';
   return {
@@ -114,12 +109,12 @@ export async function nodeReference(root) {
       '# Commands of the bundled node',
       origin,
       'The node answers all commands of Redis 8.0 and Valkey 9.1, except for a few [differences](node-differences.md). The columns are those of COMMAND INFO: a negative arity is a minimum, and key positions count from the command name, which is position 0. The last column has the release that introduced a command; Valkey has all commands that Redis had before 7.4.',
-      ...commandTables(tables),
+      ...commandTables(),
     ),
     'docs/reference/node-directives.md': page(
       '# Configuration of the bundled node',
       origin,
-      ...directiveTables(tables),
+      ...directiveTables(),
     ),
   };
 }

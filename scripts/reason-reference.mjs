@@ -1,18 +1,16 @@
 // Generates the reference of the reasons of errors, the kinds of findings and the rules of the preflight.
-import { loadSource } from './load-source.mjs';
+
+import { findingKinds } from '../src/cluster/findings/finding-kinds.ts';
+import { reasons } from '../src/core/reasons.ts';
+import { rules } from '../src/preflight/rules.ts';
+import { groupFindingKinds } from '../src/sentinel/finding-kinds.ts';
 
 const table = (head, rows) =>
   [head, head.map(() => '---'), ...rows.map(([name, ...cells]) => [`\`${name}\``, ...cells])]
     .map((cells) => `| ${cells.join(' | ')} |`)
     .join('\n');
 
-export async function reasonReference(root) {
-  const { reasons, findingKinds, groupFindingKinds, rules } = await loadSource(root, 'reasons', [
-    "export { reasons } from './src/core/reasons.ts';",
-    "export { findingKinds } from './src/cluster/findings/finding-kinds.ts';",
-    "export { groupFindingKinds } from './src/sentinel/finding-kinds.ts';",
-    "export { rules } from './src/preflight/rules.ts';",
-  ]);
+export function reasonReference() {
   const ofReasons = Object.entries(reasons).map(([name, { text, passes }]) => [
     name,
     text,

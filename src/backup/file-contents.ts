@@ -100,6 +100,6 @@ async function isGzipped(file: string): Promise<boolean> {
 }
 
 async function readStored(file: string, at: number, count: number): Promise<Buffer> {
-  const handle = await open(file);
-  return (await handle.read(Buffer.alloc(count), 0, count, at).finally(() => handle.close())).buffer;
+  await using handle = await open(file);
+  return (await handle.read(Buffer.alloc(count), 0, count, at)).buffer;
 }

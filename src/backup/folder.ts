@@ -126,15 +126,11 @@ export class BackupFolder {
     const part = join(this.dir, file + PART_SUFFIX);
     try {
       const isAgain = this.#parts.includes(part);
-      const handle = await open(part, isAgain ? 'w' : 'wx', 0o600);
+      await using handle = await open(part, isAgain ? 'w' : 'wx', 0o600);
       if (!isAgain) this.#parts.push(part);
-      try {
-        const result = await work(handle, part);
-        await handle.sync();
-        return result;
-      } finally {
-        await handle.close();
-      }
+      const result = await work(handle, part);
+      await handle.sync();
+      return result;
     } catch (error) {
       if (error instanceof TribError) throw error;
       if (error instanceof RdbError)

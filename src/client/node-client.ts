@@ -222,12 +222,10 @@ export class NodeClient {
   }
 
   /** Queries INFO without a proof, which most releases refuse while they load. Only for showing and awaiting that load. */
-  readonly infoWhileLoading = (): Promise<InfoFields> => {
+  readonly infoWhileLoading = async (): Promise<InfoFields> => {
     const options = { ...this.#options, waiting: undefined, database: 0, noTouch: false };
-    const client = new NodeClient(this.address, options, this.#clock);
-    return client
-      .info(undefined, { timeoutMs: loadingReplyMs, verbatim: true })
-      .finally(() => client.close());
+    using client = new NodeClient(this.address, options, this.#clock);
+    return await client.info(undefined, { timeoutMs: loadingReplyMs, verbatim: true });
   };
 
   /** Sends all commands in one write; error replies are values. Throws a TribError if there is no reply. */
@@ -419,5 +417,9 @@ export class NodeClient {
     this.#connector.close();
     this.allowance.release(this);
     for (const client of this.#siblings.values()) client.close();
+  }
+
+  [Symbol.dispose](): void {
+    this.close();
   }
 }

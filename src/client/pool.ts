@@ -96,6 +96,10 @@ export class ClientPool {
     this.#clients.clear();
   }
 
+  [Symbol.dispose](): void {
+    this.close();
+  }
+
   #clientOf(peer: Peer | undefined, address: Address, purpose: string): NodeClient {
     return this.#clients.getOrInsertComputed(`${peer?.id} ${formatAddress(address)} ${purpose}`, () => {
       const isFirst = this.#main === this && purpose === '';

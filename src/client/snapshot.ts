@@ -19,7 +19,7 @@ import type { NodeClient } from './node-client.ts';
 import { type ReaderOptions, SocketReader } from './socket-reader.ts';
 import { isWaitedFor } from './waiting.ts';
 
-export interface Snapshot {
+export interface Snapshot extends Disposable {
   /** Size of the file. Undefined if the node streams it and does not know the size in advance. */
   readonly sizeBytes: number | undefined;
   /** The contents of the file. Throws a TribError if it is incomplete. */
@@ -62,9 +62,10 @@ async function requestSnapshot(client: NodeClient, options: ReaderOptions): Prom
     const mark = new RegExp(`^\\$EOF:(.{${MARK_BYTES}})`).exec(header)?.[1];
     const size = /^\$(\d{1,15})\r?$/.exec(header)?.[1];
     const close = (): void => reader.close();
-    if (mark !== undefined) return { sizeBytes: undefined, pieces: untilMark(reader, mark), close };
+    const ending = { close, [Symbol.dispose]: close };
+    if (mark !== undefined) return { sizeBytes: undefined, pieces: untilMark(reader, mark), ...ending };
     if (size !== undefined)
-      return { sizeBytes: Number(size), pieces: untilSize(reader, Number(size)), close };
+      return { sizeBytes: Number(size), pieces: untilSize(reader, Number(size)), ...ending };
     throw snapshotError(client.address, header);
   } catch (error) {
     reader.close();

@@ -88,4 +88,8 @@ export class SocketReader {
     this.#options.signal?.removeEventListener('abort', this.#onAbort);
     this.#socket.destroy();
   }
+
+  [Symbol.dispose](): void {
+    this.close();
+  }
 }

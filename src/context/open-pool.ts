@@ -36,6 +36,6 @@ export async function withPool<T>(
   options: OperationOptions,
   work: (pool: ClientPool) => Promise<T>,
 ): Promise<T> {
-  const pool = openPool(options);
-  return work(pool).finally(() => pool.close());
+  using pool = openPool(options);
+  return await work(pool);
 }

@@ -109,13 +109,12 @@ export async function afterFailure(
 
 /** Leaves to the next run what cannot be examined without waiting. */
 async function reviewKeysAtOnce(context: ExecutionContext): Promise<void> {
-  const quickPool = context.pool.withoutRetries();
+  using quickPool = context.pool.withoutRetries();
   await reviewTargets({ ...context, joinTimeoutMs: 0 })
     .then(() => reviewMasters(context))
     // The next run compares with these counters, so they are read after this run's last command.
     .then(() => recordTransfers(context.journal, quickPool))
-    .catch(ifFailed(undefined))
-    .finally(() => quickPool.close());
+    .catch(ifFailed(undefined));
 }
 
 /** A former target can return as a master beside its promoted replica. Throws a TribError. */

@@ -41,24 +41,20 @@ export async function* inTurn<Result>(
     .filter(({ view }) => view !== undefined)
     .sort((a, b) => compareTexts(a.id, b.id))
     .slice(0, askedNodeCount);
-  const connections = new NamedConnections(askedNodes, context.pool);
-  try {
-    await takeTurn(operation, connections, context);
-    const deadlineMs = context.clock.monotonicMs() + context.joinTimeoutMs;
-    for (let delayMs = pauseMs; ; delayMs = Math.min(2 * delayMs, 5000)) {
-      try {
-        return yield* attempt();
-      } catch (error) {
-        if (!(error instanceof Conflict) || context.clock.monotonicMs() > deadlineMs) throw error;
-        // A job that stayed announced would keep the others from their attempts.
-        context.job.close();
-        yield note(say`${error.text} Trying again.`);
-      }
-      await delay(context.clock, delayMs + context.random.below(delayMs));
-      if (context.signal.aborted) throw new Interrupted();
+  using connections = new NamedConnections(askedNodes, context.pool);
+  await takeTurn(operation, connections, context);
+  const deadlineMs = context.clock.monotonicMs() + context.joinTimeoutMs;
+  for (let delayMs = pauseMs; ; delayMs = Math.min(2 * delayMs, 5000)) {
+    try {
+      return yield* attempt();
+    } catch (error) {
+      if (!(error instanceof Conflict) || context.clock.monotonicMs() > deadlineMs) throw error;
+      // A job that stayed announced would keep the others from their attempts.
+      context.job.close();
+      yield note(say`${error.text} Trying again.`);
     }
-  } finally {
-    connections.close();
+    await delay(context.clock, delayMs + context.random.below(delayMs));
+    if (context.signal.aborted) throw new Interrupted();
   }
 }
 

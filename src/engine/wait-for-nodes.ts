@@ -40,7 +40,7 @@ export async function waitForNodes(
     context.pool.options.connectTimeoutMs,
     Math.max(replyTimeoutMs, waitForNodesMs),
   );
-  const pool = new ClientPool(
+  using pool = new ClientPool(
     { ...context.pool.options, waiting: undefined, retryTimeoutMs: 0, connectTimeoutMs },
     clock,
   );
@@ -75,7 +75,7 @@ export async function waitForNodes(
           ...(suspectsBind ? [bindQuestion] : []),
         ],
       }),
-  }).finally(() => pool.close());
+  });
 }
 
 /** Newer servers answer while they load; older ones make this throw. */

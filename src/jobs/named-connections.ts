@@ -50,4 +50,8 @@ export class NamedConnections {
     this.#renewal?.cancel();
     this.#pool.close();
   }
+
+  [Symbol.dispose](): void {
+    this.close();
+  }
 }

@@ -233,10 +233,10 @@ async function askInfo(
 ): Promise<InfoFields | ReplyError> {
   const { username = 'default', password } = credentials ?? {};
   const auth = password === undefined ? [] : [['AUTH', username, password]];
-  const connection = await Connection.open({ host, port }, clock, {
+  using connection = await Connection.open({ host, port }, clock, {
     tls,
     connectTimeoutMs: 1000,
   });
-  const replies = await connection.send([...auth, ['INFO']], 1000).finally(() => connection.close());
+  const replies = await connection.send([...auth, ['INFO']], 1000);
   return replies.find((reply) => reply instanceof ReplyError) ?? parseInfo(String(replies.at(-1)));
 }

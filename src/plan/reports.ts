@@ -85,7 +85,7 @@ export interface Account {
   readonly lostSlots?: readonly SlotRange[];
   /** Present if trib cannot tell whether keys were lost: the reason. */
   readonly doubt?: Text;
-  /** @internal Set if the counts add nothing to the verdict. */
+  /** Set if the counts add nothing to the verdict. It only steers the screen, and is left out of JSON and the library. */
   readonly isPlain?: true;
   /** Present if anything is lost or in doubt. */
   readonly failures?: readonly FailureReport[];

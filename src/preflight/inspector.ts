@@ -113,7 +113,7 @@ export class Inspector {
   async #inspect(plan: Plan, topology: Topology): Promise<Facts> {
     const { clock, pool, pace } = this.#context;
     this.#askedMs = clock.nowMs();
-    const sources = poolOfSource(pool, this.#context.options);
+    using sources = poolOfSource(pool, this.#context.options);
     const external = new Map<string, Peer>();
     const connect: Connect = (end, purpose) =>
       end.id === '' ? sources.at(external.get(keyOfEnd(end)) ?? end, purpose) : pool.at(end, purpose);
@@ -186,8 +186,6 @@ export class Inspector {
       if (!(error instanceof TribError) || error.code !== 'timeout' || error.hint !== undefined) throw error;
       const hint = 'Run the command again for a new plan.';
       throw new TribError(error.code, error.text, { unchanged: true, hint, cause: error });
-    } finally {
-      sources.close();
     }
   }
 

@@ -80,13 +80,13 @@ async function leadsElsewhereToo(pool: ClientPool, { address, runId }: NodeView)
   // A resolver may return the records of a name in the same order each time.
   const hosts = ips.length > 1 ? ips : [address.host];
   const connectTimeoutMs = Math.min(pool.options.connectTimeoutMs, trialTimeoutMs);
-  const own = new ClientPool({ ...pool.options, retryTimeoutMs: 0, connectTimeoutMs }, pool.clock);
+  using own = new ClientPool({ ...pool.options, retryTimeoutMs: 0, connectTimeoutMs }, pool.clock);
   const answers = Array.from({ length: trials }, async (_, trial) => {
     const client = own.whoeverIsAt({ ...address, host: hosts[trial % hosts.length] ?? '' }).lane(trial + 1);
     const reply = await client.call(['INFO', 'server'], { timeoutMs: trialTimeoutMs }).catch(ifFailed(''));
     return runIdOf(parseInfo(String(reply))) ?? runId;
   });
-  return (await Promise.all(answers).finally(() => own.close())).some((other) => other !== runId);
+  return (await Promise.all(answers)).some((other) => other !== runId);
 }
 
 /** Empty if the name does not resolve, and behind a proxy, which has its own names. */

@@ -65,15 +65,13 @@ export async function failureAt(
   address: Address,
 ): Promise<TribError | undefined> {
   // Its own directory has no detours.
-  const own = new ClientPool({ ...pool.options, retryTimeoutMs: 0, connectTimeoutMs: timeoutMs }, pool.clock);
+  using own = new ClientPool({ ...pool.options, retryTimeoutMs: 0, connectTimeoutMs: timeoutMs }, pool.clock);
   try {
     await own.at({ id, address }).connect(timeoutMs);
     return undefined;
   } catch (error) {
     if (error instanceof TribError) return error;
     throw error;
-  } finally {
-    own.close();
   }
 }
 

@@ -151,21 +151,17 @@ async function countBetweenTotals(client: NodeClient): Promise<number> {
 async function countInSnapshot(pool: ClientPool, node: ClusterNode): Promise<Map<number, number>> {
   const counts = new Map<number, number>();
   const scanner = new RdbScanner({ anyVersion: true });
-  const snapshot = await readSnapshot(pool.at(node, 'snapshot'), {
+  using snapshot = await readSnapshot(pool.at(node, 'snapshot'), {
     clock: pool.clock,
     silenceMs,
   });
-  try {
-    for await (const piece of snapshot.pieces) {
-      for (const item of scanner.feed(piece)) {
-        if (item.kind !== 'key') continue;
-        const slot = keySlot(item.key.key);
-        counts.set(slot, (counts.get(slot) ?? 0) + 1);
-      }
+  for await (const piece of snapshot.pieces) {
+    for (const item of scanner.feed(piece)) {
+      if (item.kind !== 'key') continue;
+      const slot = keySlot(item.key.key);
+      counts.set(slot, (counts.get(slot) ?? 0) + 1);
     }
-    scanner.end();
-    return counts;
-  } finally {
-    snapshot.close();
   }
+  scanner.end();
+  return counts;
 }

@@ -88,11 +88,11 @@ export async function probeRights(
   const node = formatAddress(client.address);
   try {
     // A connection, unlike a client, never reconnects: that would execute what was meant to be queued.
-    const connection = await client.connect(replyTimeoutMs, Number.POSITIVE_INFINITY);
+    using connection = await client.connect(replyTimeoutMs, Number.POSITIVE_INFINITY);
     connection.isProbe = true;
     const send: Send = (sent) => client.sendOn(connection, sent, replyTimeoutMs);
     const user = client.acceptedCredentials?.username ?? 'default';
-    const reasons = await reasonsOf(send, user, commands, keys, propagated).finally(() => connection.close());
+    const reasons = await reasonsOf(send, user, commands, keys, propagated);
     return [...reasons].flatMap(([command, why]) => (why === undefined ? [] : [{ node, command, why }]));
   } catch (error) {
     if (!(error instanceof TribError)) throw error;

@@ -121,9 +121,9 @@ export async function surveyNow(
   { nodes }: Topology,
   { pool }: { readonly pool: ClientPool },
 ): Promise<Topology> {
-  const quickPool = pool.withoutRetries();
+  using quickPool = pool.withoutRetries();
   const seeds = nodes.filter(hasAddress).map(({ address }) => address);
-  return survey(quickPool, seeds).finally(() => quickPool.close());
+  return await survey(quickPool, seeds);
 }
 
 /**

@@ -104,7 +104,7 @@ export class Feed {
     if (node === undefined) return;
     const positions = await this.#keyPositions(shard);
     const { id } = shard.position;
-    const client = pool.separate(node);
+    using client = pool.separate(node);
     // Until it has accepted PSYNC.
     this.#avoid(node);
     await readStream(client, {
@@ -121,7 +121,7 @@ export class Feed {
         this.listener.onWrite({ id, offset, db: this.#source.swap(db), args }, this.#swapped(effect));
         this.position = { id, offset, db };
       },
-    }).finally(() => client.close());
+    });
   }
 
   #swapped(effect: Effect): Effect {

@@ -12,7 +12,7 @@ it('a user with the rights of redis-cli gets one warning from the preflight, and
   await fillSlots(live, 2, 1);
   const rules = 'on >secret ~* +cluster +migrate +restore +restore-asking +select +info +ping'.split(' ');
   for (const port of live.ports) await textAt(port, 'ACL', 'SETUSER', 'mover', ...rules);
-  const flags = ['--user', 'mover', '--pass', 'secret', '--dry-run', '--verbose'];
+  const flags = ['--user', 'mover', '--pass', 'secret', '--dry-run', '--verbose', '--no-durable'];
   const { stdout, stderr } = await trib([...moveWords(live, 2, 'migrate'), ...flags]);
   expect(stdout.match(/^\[WARNING\] (?!Replica).*/gm)).toEqual([
     expect.stringMatching(

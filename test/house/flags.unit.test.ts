@@ -14,7 +14,6 @@ import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { Document } from 'yaml';
 import { lineWithAccess } from '../../src/cli/access/advised-access.ts';
 import * as passCommand from '../../src/cli/access/pass-command.ts';
-import * as authorities from '../../src/cli/access/system-authorities.ts';
 import * as planStore from '../../src/cli/files/plan-store.ts';
 import { commandOptions } from '../../src/cli/oclif-config.ts';
 import * as profiles from '../../src/cli/profiles/file.ts';
@@ -176,7 +175,6 @@ beforeAll(async () => {
   intercept(SavedPlans.prototype, 'forget');
   vi.spyOn(candidates, 'ofCluster').mockResolvedValue([{ file: '', plan }]);
   vi.spyOn(askPassword, 'askPassword').mockResolvedValue('asked');
-  vi.spyOn(authorities, 'systemAuthorities').mockResolvedValue([]);
   vi.spyOn(tls, 'holdsCertificate').mockReturnValue(true);
   vi.spyOn(tls, 'tlsSettings').mockImplementation((given) => given as never);
   const { processSession } = sessions;

@@ -37,7 +37,7 @@ function readersIn(code: string): string[] {
     'g',
   );
   const names = [fields, ...Array.from(code.matchAll(renamed), ([, one, other]) => one ?? other)].join('|');
-  const sentence = String.raw`\b(?:(?:${names})\b|(?:messageOf|rendered|commandLine)\((?:[^()]|\([^()]*\))*\))`;
+  const sentence = String.raw`\b(?:(?:${names})\b|(?:messageOf|rendered|plainText|commandLine)\((?:[^()]|\([^()]*\))*\))`;
   // A `reason` may be one of a list, and so may be compared.
   const text = String.raw`(?:${sentence}|\breason\b)`;
   const call = String.raw`(?:\s*\??\.(?:trim|to\w+Case)\(\))*\s*\??\.(?:${methods})\(`;
@@ -67,6 +67,7 @@ it.each([
   "messageOf(error).split(': ')",
   '/in use/i.test(asFailure(error).message)',
   'row.pattern.exec(message)',
+  "plainText(hint).replace(/--tls/, '--from-tls')",
   `\`\${message} \${more}\`.includes('resume')`,
   `pattern.test(\`\${one} \${hint}\`)`,
   'other.startsWith(hint)',

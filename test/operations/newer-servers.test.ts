@@ -128,6 +128,7 @@ it('MIGRATE, verify and sync say that they leave out the protection from evictio
   await textAt(a.proxy.port, 'SET', '{06S}', 'in slot 0');
   for (const { proxy } of [a, b]) await textAt(proxy.port, 'CONFIG', 'SET', 'save', '3600 1');
   expectOutput(await trib([...move, 'auto']), 0, /from eviction.*--no-durable keeps it/);
+  await textAt(a.proxy.port, 'DEL', '{06S}');
   await using other = await startCluster(1, { engine: 'bundled' });
   expectOutput(
     await trib(['verify', other.seed, '--from', a.address]),

@@ -89,7 +89,8 @@ describe('A saved plan is one of the same reshard', () => {
 
   it('with a further source only if that has no slots, or too few for a share', () => {
     const small = clusterOf(mastersWith('0-9998', '9999', '10000-16383', ''));
-    const plan = (slots: number) => planReshard(small, request(3, slots, [1]));
+    const plan = (slots: number) =>
+      planReshard(small, { ...request(3, slots, [1]), roundsLikeRedisCli: slots > 9999 });
     expect(isSameRequest(request(3, 100, [1, 4]), plan(100), small)).toBe(true);
     expect(isSameRequest(request(3, 100, [1, 2]), plan(100), small)).toBe(false);
     expect(isSameRequest(request(3, 100), stepsOnly(plan(100)), small)).toBe(true);

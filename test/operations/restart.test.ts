@@ -81,7 +81,7 @@ describe('trib restart', () => {
     const client = connect(nodeAt(0).port, '127.0.0.1').on('error', () => {});
     client.write('AUTH app sesame\r\n');
     await once(client, 'data');
-    await expect(run({ restartNode: restartEmpty })).rejects.toThrow('app, with which clients are logged in');
+    await expect(run({ restartNode: restartEmpty })).rejects.toThrow('other users than before (user app)');
     client.destroy();
     await expectRestored();
   });

@@ -14,7 +14,7 @@ simulated();
 
 const keeping = 'Keeping the limits that trib pace has set:';
 const lines = {
-  reshard: 'reshard SEED --range 0-99 --to OTHER --yes',
+  reshard: 'reshard SEED --range 0-399 --to OTHER --yes',
   drain: 'drain SEED FIRST --allow-downtime --yes',
   resume: 'resume SEED --yes',
 };
@@ -23,7 +23,9 @@ async function scene() {
   const live = await startCluster(4, { engine: 'bundled' });
   onTestFinished(live.stop);
   const tags = slotTags();
-  await live.nodes[0]?.send(Array.from({ length: 5000 }, (_, at) => ['SET', `{${tags[at % 100]}}${at}`, at]));
+  await live.nodes[0]?.send(
+    Array.from({ length: 20_000 }, (_, at) => ['SET', `{${tags[at % 400]}}${at}`, at]),
+  );
   const options = { env: { XDG_STATE_HOME: live.dir } };
   const wordsOf = (line: string): string[] =>
     line.replace('SEED', live.seed).replace('FIRST', live.idOf(0)).replace('OTHER', live.idOf(1)).split(' ');

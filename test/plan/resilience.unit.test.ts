@@ -28,14 +28,14 @@ describe('what a plan does to the resilience', () => {
   });
 
   it('names a master that becomes a replica, and the lost majority', () => {
-    expect(warningsOf(reshard(cluster, 2, 10_000), cluster)).toEqual([
+    expect(warningsOf(reshard(cluster, 2, 5461), cluster)).toEqual([
       '127.0.0.1:7003 will become a replica of 127.0.0.1:7002, which takes its last slot.',
       fewMasters,
     ]);
   });
 
   it('does not count a master without slots as a voter', () => {
-    expect(warningsOf(reshard(cluster, 2, 10_000), cluster, true)).toEqual([fewMasters]);
+    expect(warningsOf(reshard(cluster, 2, 5461), cluster, true)).toEqual([fewMasters]);
   });
 
   it('names a new shard without a replica', () => {

@@ -1,6 +1,6 @@
 /** Lets tests say which real servers they use, and selects the engines of the running tier. */
 import { expect, inject, TestRunner } from 'vitest';
-import type { TestEngine } from './servers.ts';
+import { knownServers, selectedEngines, type TestEngine } from './servers.ts';
 import { ciOnOneRelease, type Tier } from './table.ts';
 
 declare module 'vitest' {
@@ -55,5 +55,12 @@ export function inTier<const Case extends TestEngine | readonly TestEngine[]>(
   const others = takesOne
     ? own.filter((engines) => [engines].flat().some((one) => one !== 'bundled')).slice(1)
     : [];
-  return own.filter((engines) => !others.includes(engines));
+  const left: readonly (TestEngine | readonly TestEngine[])[] = [...others, ...releasesInBetween(own)];
+  return own.filter((engines) => !left.includes(engines));
+}
+
+/** The releases between the oldest and the newest of these, which `npm run test:all` leaves out without --all-releases. */
+function releasesInBetween(cases: readonly (TestEngine | readonly TestEngine[])[]): TestEngine[] {
+  if (process.env['TRIB_OLDEST_AND_NEWEST'] === undefined || selectedEngines !== undefined) return [];
+  return knownServers.filter((server) => cases.includes(server)).slice(1, -1);
 }

@@ -8,7 +8,10 @@ function run(program: string, ...args: string[]): void {
   if (status !== 0) process.exit(status ?? 1);
 }
 
-const args = process.argv.slice(2);
+const given = process.argv.slice(2);
+const args = given.filter((word) => word !== '--all-releases');
+// The files that repeat their tests on several releases read this in needs.ts.
+if (args.length === given.length) process.env['TRIB_OLDEST_AND_NEWEST'] = '1';
 const subject = args[0]?.startsWith('-') ? undefined : args.shift();
 if (subject !== undefined && !Object.hasOwn(subjects, subject)) {
   process.stderr.write(

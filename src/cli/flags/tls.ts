@@ -99,8 +99,10 @@ export async function tlsOf(flags: TlsFlags, prefix = '--'): Promise<TlsSettings
 async function authoritiesOf({ cacert, cacertdir, insecure }: TlsFlags, prefix: string): Promise<Buffer[]> {
   if (cacert === undefined && cacertdir === undefined) {
     if (insecure) return [];
-    const { systemAuthorities } = await import('../access/system-authorities.ts');
-    return systemAuthorities(process.env);
+    // A list of authorities replaces the defaults of Node.js, so it includes them.
+    const { getCACertificates } = await import('node:tls');
+    const all = new Set([...getCACertificates('system'), ...getCACertificates('default')]);
+    return Array.from(all, (text) => Buffer.from(text));
   }
   const { holdsCertificate } = await import('../../client/tls.ts');
   const authorities: Buffer[] = [];

@@ -142,7 +142,7 @@ export class Stalls {
     this.#run.lock.release();
     context.job.close();
     // The directory of the run stays closed until it has a new lock.
-    const pool = new ClientPool({ ...context.pool.options, connectTimeoutMs }, context.clock);
+    using pool = new ClientPool({ ...context.pool.options, connectTimeoutMs }, context.clock);
     const nodes = answeringNodes(this.#run.topology);
     const ask = async (): Promise<boolean> => {
       const asking = nodes.map((node) =>
@@ -154,7 +154,7 @@ export class Stalls {
       return (await Promise.all(asking)).some(Boolean);
     };
     const onWait = () => stillWaiting(context, 'trib reaches no node');
-    const isConnected = await poll(ask, { ...joinLimits(context), onWait }).finally(() => pool.close());
+    const isConnected = await poll(ask, { ...joinLimits(context), onWait });
     return isConnected && !context.signal.aborted;
   }
 

@@ -74,14 +74,14 @@ export async function findServed(
   handOvers: readonly HandOver[],
   context: MoveContext,
 ): Promise<HandOver | undefined> {
-  const pool = context.pool.withoutRetries();
+  using pool = context.pool.withoutRetries();
   const isServed = async (handOver: HandOver): Promise<boolean> => {
     const { target } = handOver;
     if (pool.directory.livenessAt(pool.at(target).address).isOverdue) return false;
     const end = await askEnd(target, handOver, pool);
     return end?.task?.progress === 'done' && lists(end, target.id, handOver);
   };
-  return (await filterAsync(handOvers, isServed).finally(() => pool.close()))[0];
+  return (await filterAsync(handOvers, isServed))[0];
 }
 
 /** Asks a node for its record of the migration and its CLUSTER NODES. Undefined if it does not answer, or refuses. */

@@ -272,7 +272,7 @@ export async function reviewMigrations(
   { handOvers = context.journal.handOvers, isLast = false } = {},
 ): Promise<void> {
   const { journal } = context;
-  const pool = context.pool.withoutRetries();
+  using pool = context.pool.withoutRetries();
   const review = async (handOver: HandOver): Promise<void> => {
     const {
       verdicts,
@@ -286,7 +286,7 @@ export async function reviewMigrations(
     recordVerdicts(journal, verdicts);
     journal.endHandOver(handOver.id);
   };
-  await Promise.all(handOvers.map(review)).finally(() => pool.close());
+  await Promise.all(handOvers.map(review));
 }
 
 export function reviewElections(journal: Journal, topology: Topology): void {

@@ -180,7 +180,7 @@ async function saveShard(
   const startMs = clock.monotonicMs();
   const download = async (): Promise<SavedFile> => {
     emit({ type: 'file-started', file, node: from.address, master: master.address });
-    const snapshot = await readSnapshot(pool.at(from, 'snapshot'), { clock, silenceMs, signal });
+    using snapshot = await readSnapshot(pool.at(from, 'snapshot'), { clock, silenceMs, signal });
     let reportedMs = 0;
     const onBytes = (bytes: number): void => {
       const nowMs = clock.monotonicMs();
@@ -190,7 +190,7 @@ async function saveShard(
     };
     const slots = SlotSet.fromRanges(master.slots);
     for (const { slot } of master.importing) slots.add(slot);
-    return folder.save(file, snapshot.pieces, onBytes, slots).finally(() => snapshot.close());
+    return await folder.save(file, snapshot.pieces, onBytes, slots);
   };
   // Only once more, because each snapshot costs a fork. A replica may have lost its master, or died.
   const saved = await download().catch((error: unknown) => {

@@ -46,7 +46,7 @@ export async function whyNotOnlyCluster(
 ): Promise<string[]> {
   const ips = await ipsOf(pool, service.host);
   if (ips.length === 0) return [`${service.host} does not resolve`];
-  const quickPool = pool.withoutRetries();
+  using quickPool = pool.withoutRetries();
   const whyNot = async (address: Address): Promise<string[]> => {
     const view = await findNodeAt(quickPool, address, { waitMs: 0 }).catch(ifFailed(undefined));
     if (view === undefined || view.loadedPercent !== undefined)
@@ -65,5 +65,5 @@ export async function whyNotOnlyCluster(
     );
   };
   const asking = Promise.all(ips.map((host) => whyNot({ host, port: service.port })));
-  return (await asking.finally(() => quickPool.close())).flat();
+  return (await asking).flat();
 }

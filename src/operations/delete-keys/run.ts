@@ -66,47 +66,43 @@ async function measure(
   chosen: Pick<DeleteKeys, 'nodes' | 'filter' | 'inSlots'>,
   context: Context,
 ): Promise<Pick<DeleteKeys, 'keys' | 'bytes' | 'examples'>> {
-  const data = await openClusterOf(chosen.nodes, context);
-  try {
-    await requireDatabase(data, chosen.filter);
-    const { exclude, ...filter } = chosen.filter;
-    const scan = new KeyScan(data, { ...chosen, filter }, context);
-    const toDelete = new Scope({ exclude });
-    const exclusions = (toDelete.selection.exclude ?? []).map((pattern) => ({
-      pattern,
-      rest: new Scope({ exclude: pattern }),
-      kept: 0,
-    }));
-    const read = async (names: KeyName[]) => {
-      const sized = await sizesOf(
-        data,
-        names.filter((name) => toDelete.has(name)),
-      );
-      // Counted last, because a batch that fails is read again.
-      for (const each of exclusions) each.kept += names.filter((name) => !each.rest.has(name)).length;
-      return sized;
-    };
-    const examples: string[] = [];
-    const byDatabase: number[] = [];
-    let [keys, bytes] = [0, 0];
-    for await (const sized of scan.batches(read)) {
-      for (const key of sized) {
-        byDatabase[key.db] = (byDatabase[key.db] ?? 0) + 1;
-        bytes += key.bytes ?? Number.NaN;
-        // Each key has the same chance to be an example.
-        const place = ++keys <= maxExamples ? keys - 1 : context.random.below(keys);
-        if (place < maxExamples) examples[place] = nameOfKey(key);
-      }
+  using data = await openClusterOf(chosen.nodes, context);
+  await requireDatabase(data, chosen.filter);
+  const { exclude, ...filter } = chosen.filter;
+  const scan = new KeyScan(data, { ...chosen, filter }, context);
+  const toDelete = new Scope({ exclude });
+  const exclusions = (toDelete.selection.exclude ?? []).map((pattern) => ({
+    pattern,
+    rest: new Scope({ exclude: pattern }),
+    kept: 0,
+  }));
+  const read = async (names: KeyName[]) => {
+    const sized = await sizesOf(
+      data,
+      names.filter((name) => toDelete.has(name)),
+    );
+    // Counted last, because a batch that fails is read again.
+    for (const each of exclusions) each.kept += names.filter((name) => !each.rest.has(name)).length;
+    return sized;
+  };
+  const examples: string[] = [];
+  const byDatabase: number[] = [];
+  let [keys, bytes] = [0, 0];
+  for await (const sized of scan.batches(read)) {
+    for (const key of sized) {
+      byDatabase[key.db] = (byDatabase[key.db] ?? 0) + 1;
+      bytes += key.bytes ?? Number.NaN;
+      // Each key has the same chance to be an example.
+      const place = ++keys <= maxExamples ? keys - 1 : context.random.below(keys);
+      if (place < maxExamples) examples[place] = nameOfKey(key);
     }
-    const places = byDatabase.flatMap((count, db) => `${count} in database ${db}`);
-    if (places.length > 1)
-      context.emit(
-        warning(`Keys of several databases match: ${places.join(', ')}. To choose one, add --database.`),
-      );
-    if (keys > 0) for (const { pattern, kept } of exclusions) context.emit(keptBy(pattern, kept));
-    if (scan.mayRepeat) context.emit(warning(mayRepeatWarning));
-    return { keys, bytes: Number.isNaN(bytes) ? undefined : bytes, examples: examples.sort() };
-  } finally {
-    data.close();
   }
+  const places = byDatabase.flatMap((count, db) => `${count} in database ${db}`);
+  if (places.length > 1)
+    context.emit(
+      warning(`Keys of several databases match: ${places.join(', ')}. To choose one, add --database.`),
+    );
+  if (keys > 0) for (const { pattern, kept } of exclusions) context.emit(keptBy(pattern, kept));
+  if (scan.mayRepeat) context.emit(warning(mayRepeatWarning));
+  return { keys, bytes: Number.isNaN(bytes) ? undefined : bytes, examples: examples.sort() };
 }

@@ -43,26 +43,22 @@ async function exec(
     TRIB_NODE_PORT: String(node.port),
     TRIB_NODE_ID: node.id,
   };
-  const output = new OutputTail();
-  try {
-    const file = output.file ?? 'ignore';
-    const child = spawn(pending.prologue + command, {
-      shell: true,
-      detached: true,
-      windowsHide: true,
-      env,
-      stdio: ['pipe', file, file],
-    });
-    if (child.pid !== undefined) pending.add(node, child.pid);
-    child.stdin?.on('error', () => {}).end('\n');
-    signal.addEventListener('abort', () => terminate(child));
-    const [code, killedBy] = await once(child, 'exit', { signal });
-    if (code === 0) return;
-    const how = code === null ? `it was ended by ${killedBy}.` : `exit code ${code}.`;
-    throw new TribError('failed', joinText([how, ...output.lastLines().map(foreign)], '\n  '));
-  } finally {
-    output.close();
-  }
+  using output = new OutputTail();
+  const file = output.file ?? 'ignore';
+  const child = spawn(pending.prologue + command, {
+    shell: true,
+    detached: true,
+    windowsHide: true,
+    env,
+    stdio: ['pipe', file, file],
+  });
+  if (child.pid !== undefined) pending.add(node, child.pid);
+  child.stdin?.on('error', () => {}).end('\n');
+  signal.addEventListener('abort', () => terminate(child));
+  const [code, killedBy] = await once(child, 'exit', { signal });
+  if (code === 0) return;
+  const how = code === null ? `it was ended by ${killedBy}.` : `exit code ${code}.`;
+  throw new TribError('failed', joinText([how, ...output.lastLines().map(foreign)], '\n  '));
 }
 
 /** The next run waits for a command that ignores the signal. */

@@ -30,6 +30,10 @@ export class OutputTail {
     if (this.file !== undefined) closeSync(this.file);
   }
 
+  [Symbol.dispose](): void {
+    this.close();
+  }
+
   #read(): string {
     if (this.file === undefined) return '';
     const start = Math.max(0, fstatSync(this.file).size - keptBytes);

@@ -49,13 +49,9 @@ export async function settleZero(
 
 /** A restore leaves no record, so only keys that are equal to those of the files count as its copies. */
 async function hasForeignKeys(files: readonly FoundFile[], db: number, context: Restoring): Promise<boolean> {
-  const target = await openDataSet(context.options.seeds, context, forReading(context.pool), undefined, db);
-  try {
-    const [scope, foreign] = [new Scope({ fromDb: db, toDb: db }), new ForeignKeys()];
-    const reading = new ComparisonReader([target], scope, { ...context, emit: () => {} });
-    await compareBackup(files, { target, scope }, foreign, reading);
-    return foreign.exist;
-  } finally {
-    target.close();
-  }
+  using target = await openDataSet(context.options.seeds, context, forReading(context.pool), undefined, db);
+  const [scope, foreign] = [new Scope({ fromDb: db, toDb: db }), new ForeignKeys()];
+  const reading = new ComparisonReader([target], scope, { ...context, emit: () => {} });
+  await compareBackup(files, { target, scope }, foreign, reading);
+  return foreign.exist;
 }

@@ -177,9 +177,9 @@ async function* surveyUnlessHalfMade(
   }
 }
 
-function surveyAfresh(context: Context, layout: Layout): Promise<Found> {
-  const pool = context.pool.withoutRetries();
-  return surveyLayout({ ...context, pool }, layout).finally(() => pool.close());
+async function surveyAfresh(context: Context, layout: Layout): Promise<Found> {
+  using pool = context.pool.withoutRetries();
+  return await surveyLayout({ ...context, pool }, layout);
 }
 
 function cannotSave({ steps }: Plan): TribError {

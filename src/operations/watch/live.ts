@@ -42,19 +42,15 @@ export async function showLive(
     scroll = Math.max(0, Math.min(maxScroll, scroll + rows));
     show();
   };
-  const screen = new Screen({
+  using screen = new Screen({
     key: (keys) => {
       for (const [key] of keys.matchAll(keysIn)) onKey(key);
     },
     resize: show,
   });
-  try {
-    for await (state of states) {
-      // Errors before the first state stay on the normal screen.
-      screen.open();
-      show();
-    }
-  } finally {
-    screen.close();
+  for await (state of states) {
+    // Errors before the first state stay on the normal screen.
+    screen.open();
+    show();
   }
 }

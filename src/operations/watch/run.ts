@@ -47,7 +47,7 @@ const largeCluster = 50;
 
 /** Runs until `signal` is aborted. Throws a TribError if no seed answers at the start. */
 export async function* watch(options: WatchOptions): AsyncGenerator<WatchState, void> {
-  const pool = openPool(options, {
+  using pool = openPool(options, {
     connectTimeoutMs: answerMs,
     replyTimeoutMs: answerMs,
     retryTimeoutMs: 0,
@@ -57,26 +57,22 @@ export async function* watch(options: WatchOptions): AsyncGenerator<WatchState, 
     if (options.signal?.aborted === true) resolve();
     options.signal?.addEventListener('abort', () => resolve(), { once: true });
   });
+  let watcher: Pick<Watcher, 'survey' | 'round' | 'next'> = new Watcher(pool, options);
   try {
-    let watcher: Pick<Watcher, 'survey' | 'round' | 'next'> = new Watcher(pool, options);
-    try {
-      await Promise.race([watcher.survey(), aborted]);
-    } catch (error) {
-      if (!(error instanceof IsSentinel)) throw error;
-      watcher = new GroupWatcher(pool, options.seeds, options.checksFirst);
-      await Promise.race([watcher.survey(), aborted]);
-    }
-    let state: WatchState | undefined;
-    while (options.signal?.aborted !== true) {
-      const startMs = clock.monotonicMs();
-      await Promise.race([watcher.round(state), aborted]);
-      state = watcher.next(state);
-      yield state;
-      const restMs = Math.max(0, startMs + options.intervalMs - clock.monotonicMs());
-      await Promise.race([delay(clock, restMs), aborted]);
-    }
-  } finally {
-    pool.close();
+    await Promise.race([watcher.survey(), aborted]);
+  } catch (error) {
+    if (!(error instanceof IsSentinel)) throw error;
+    watcher = new GroupWatcher(pool, options.seeds, options.checksFirst);
+    await Promise.race([watcher.survey(), aborted]);
+  }
+  let state: WatchState | undefined;
+  while (options.signal?.aborted !== true) {
+    const startMs = clock.monotonicMs();
+    await Promise.race([watcher.round(state), aborted]);
+    state = watcher.next(state);
+    yield state;
+    const restMs = Math.max(0, startMs + options.intervalMs - clock.monotonicMs());
+    await Promise.race([delay(clock, restMs), aborted]);
   }
 }
 

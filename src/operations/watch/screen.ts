@@ -95,4 +95,8 @@ export class Screen {
     }
     this.#output.write(leave);
   }
+
+  [Symbol.dispose](): void {
+    this.close();
+  }
 }

@@ -18,21 +18,17 @@ export interface Opinions {
 
 /** Throws no TribError. */
 export async function askOpinions({ master, replica }: Failover, given: ClientPool): Promise<Opinions> {
-  const pool = given.withoutRetries();
-  try {
-    const known = (await Promise.all([linesOf(master, pool), linesOf(replica, pool)])).flat();
-    const working = known.filter((line) => isSettled(line) && line.ip !== '' && !line.flags.includes('fail'));
-    const nodes = new Map([...working.map(peerOfLine), master, replica].map((node) => [node.id, node]));
-    const views = await Promise.all(Array.from(nodes.values(), (node) => linesOf(node, pool)));
-    const serves = (line: NodeLine): boolean =>
-      line.id === replica.id && line.slots.length > 0 && !isFailing(line);
-    return {
-      forReplica: views.filter((lines) => lines.some(serves)).length,
-      answers: views.filter(({ length }) => length > 0).length,
-    };
-  } finally {
-    pool.close();
-  }
+  using pool = given.withoutRetries();
+  const known = (await Promise.all([linesOf(master, pool), linesOf(replica, pool)])).flat();
+  const working = known.filter((line) => isSettled(line) && line.ip !== '' && !line.flags.includes('fail'));
+  const nodes = new Map([...working.map(peerOfLine), master, replica].map((node) => [node.id, node]));
+  const views = await Promise.all(Array.from(nodes.values(), (node) => linesOf(node, pool)));
+  const serves = (line: NodeLine): boolean =>
+    line.id === replica.id && line.slots.length > 0 && !isFailing(line);
+  return {
+    forReplica: views.filter((lines) => lines.some(serves)).length,
+    answers: views.filter(({ length }) => length > 0).length,
+  };
 }
 
 /** Empty if the node does not answer. */

@@ -64,8 +64,8 @@ function choiceFor({ replica, master }: Failover): Text {
 }
 
 async function isSilent({ replica }: Failover, context: StepContext): Promise<boolean> {
-  const pool = context.pool.withoutRetries();
-  return (await presenceOf(replica, { pool }, answering).finally(() => pool.close())) !== 'there';
+  using pool = context.pool.withoutRetries();
+  return (await presenceOf(replica, { pool }, answering)) !== 'there';
 }
 
 /** The others decide about a master that does not answer. */

@@ -39,57 +39,53 @@ export async function importKeys(step: ImportKeys, context: MoveContext): Promis
   // The source deletes its keys, so all masters must save at the end of the run. That also covers the keys
   // that an earlier run has sent.
   if (!step.copy) context.journal.addEarlierTargets(...masters);
-  const sources = poolOfSource(pool, context.options);
-  try {
-    const source = await serverOfPlan(sources, step.source, step.sourceId);
-    const planned = databasesOfStep(step);
-    const inspect = async (): Promise<DatabaseKeys[]> =>
-      (await inspectSource(sources, source)).filter(({ database }) => planned.includes(database));
-    const databases = await inspect();
-    const keys = sumOf(databases, (counted) => counted.keys);
-    if (keys === 0) return 'already';
-    await refuseReplica(sources, source);
-    const router = await openRouter(pool, masters);
-    const route = { source, sources, router, masters, pool };
-    const triesRoute = await isInDoubt(route);
-    // Another server at an announced address would store the key of a probe.
-    if (!triesRoute) await refuseClosedPorts(route, databases[0]?.database ?? 0);
-    const [judge] = masters;
-    const guard = await SizeGuard.of(
-      { source: sources.at(source), stream: sources.at(source, 'sizes') },
-      context,
-      judge && pool.at(judge),
-    );
-    const migrator = new Migrator(step, router, guard, triesRoute, context);
-    const queue = new KeyQueue();
-    const imported = (): number => migrator.result.written + migrator.result.already;
-    const send = async (_: unknown, index: number): Promise<void> => {
-      const client = sources.at(source, `migrate ${index}`);
-      for (;;) {
-        const batch = await queue.take(() => migrator.sender.batchKeys);
-        if (batch === undefined) return;
-        if (context.signal.aborted) return queue.abandon();
-        await migrator.send(client.in(batch.database), batch);
-        context.emit(keyProgress('import', Math.min(keys, imported()), keys));
-      }
-    };
-    const listAll = async (): Promise<void> => {
-      for (const { database } of databases)
-        await listKeys(sources.at(source, 'scan'), database, { router, queue }, context);
-      queue.end();
-    };
-    await allOrStop([listAll(), ...Array.from({ length: migratesAtOnce }, send)], () => queue.abandon());
-    await untilReplicated(context);
-    settle(migrator.result, context);
-    if (context.signal.aborted) throw new Interrupted();
-    refuseLeftovers(migrator.result, step);
-    const keysNow = sumOf(await inspect(), (counted) => counted.keys);
-    refuseNewKeys(keysNow, imported(), step);
-    const { written, unconfirmed = 0 } = migrator.result;
-    return (step.copy ? written + unconfirmed : imported()) > 0 ? 'done' : 'already';
-  } finally {
-    sources.close();
-  }
+  using sources = poolOfSource(pool, context.options);
+  const source = await serverOfPlan(sources, step.source, step.sourceId);
+  const planned = databasesOfStep(step);
+  const inspect = async (): Promise<DatabaseKeys[]> =>
+    (await inspectSource(sources, source)).filter(({ database }) => planned.includes(database));
+  const databases = await inspect();
+  const keys = sumOf(databases, (counted) => counted.keys);
+  if (keys === 0) return 'already';
+  await refuseReplica(sources, source);
+  const router = await openRouter(pool, masters);
+  const route = { source, sources, router, masters, pool };
+  const triesRoute = await isInDoubt(route);
+  // Another server at an announced address would store the key of a probe.
+  if (!triesRoute) await refuseClosedPorts(route, databases[0]?.database ?? 0);
+  const [judge] = masters;
+  const guard = await SizeGuard.of(
+    { source: sources.at(source), stream: sources.at(source, 'sizes') },
+    context,
+    judge && pool.at(judge),
+  );
+  const migrator = new Migrator(step, router, guard, triesRoute, context);
+  const queue = new KeyQueue();
+  const imported = (): number => migrator.result.written + migrator.result.already;
+  const send = async (_: unknown, index: number): Promise<void> => {
+    const client = sources.at(source, `migrate ${index}`);
+    for (;;) {
+      const batch = await queue.take(() => migrator.sender.batchKeys);
+      if (batch === undefined) return;
+      if (context.signal.aborted) return queue.abandon();
+      await migrator.send(client.in(batch.database), batch);
+      context.emit(keyProgress('import', Math.min(keys, imported()), keys));
+    }
+  };
+  const listAll = async (): Promise<void> => {
+    for (const { database } of databases)
+      await listKeys(sources.at(source, 'scan'), database, { router, queue }, context);
+    queue.end();
+  };
+  await allOrStop([listAll(), ...Array.from({ length: migratesAtOnce }, send)], () => queue.abandon());
+  await untilReplicated(context);
+  settle(migrator.result, context);
+  if (context.signal.aborted) throw new Interrupted();
+  refuseLeftovers(migrator.result, step);
+  const keysNow = sumOf(await inspect(), (counted) => counted.keys);
+  refuseNewKeys(keysNow, imported(), step);
+  const { written, unconfirmed = 0 } = migrator.result;
+  return (step.copy ? written + unconfirmed : imported()) > 0 ? 'done' : 'already';
 }
 
 /** Queues the keys of a database for the masters of their slots. */

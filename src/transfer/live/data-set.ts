@@ -157,6 +157,10 @@ export class DataSet {
     this.pool.close();
   }
 
+  [Symbol.dispose](): void {
+    this.close();
+  }
+
   async #survey(): Promise<readonly Shard[]> {
     const startMs = this.pool.clock.nowMs();
     const found = await this.#find(this.layout);

@@ -24,7 +24,7 @@ import type { Address } from '../../protocol/text/addresses.ts';
 import { isRoutable } from '../../protocol/text/ips.ts';
 import type { NodeLine } from '../../protocol/text/nodes.ts';
 import { ownLineOf, ownsAll } from '../../protocol/text/nodes.ts';
-import { isBundledNode, isSocketFailure } from '../../protocol/text/server-replies.ts';
+import { isSocketFailure, serverHas } from '../../protocol/text/server-replies.ts';
 import { askNodeTimeoutMs } from '../../survey/ask-settings.ts';
 import { fetchNodes } from '../../survey/cluster-nodes.ts';
 import { askNetwork, memberIp } from '../../survey/peer-address.ts';
@@ -134,17 +134,13 @@ async function unlessHeld(
   timeoutMs: number,
   clock: Clock,
 ): Promise<Reply | undefined> {
-  const connection = await source.lane(1).connect().catch(ifFailed(undefined));
+  using connection = await source.lane(1).connect().catch(ifFailed(undefined));
   if (connection === undefined) return undefined;
-  try {
-    const asking = connection.send([migrate], replyTimeoutMs(timeoutMs)).catch(ifFailed([]));
-    const early = await within(clock, replyWithinMs, asking);
-    if (early !== undefined) return early[0];
-    const runningMs = isBundledNode(await source.info('server')) ? timeoutMs : 0;
-    return (await within(clock, runningMs + replyWithinMs, asking))?.[0];
-  } finally {
-    connection.close();
-  }
+  const asking = connection.send([migrate], replyTimeoutMs(timeoutMs)).catch(ifFailed([]));
+  const early = await within(clock, replyWithinMs, asking);
+  if (early !== undefined) return early[0];
+  const runningMs = serverHas(await source.info('server'), 'serves-during-migrate') ? timeoutMs : 0;
+  return (await within(clock, runningMs + replyWithinMs, asking))?.[0];
 }
 
 async function smallKey(source: NodeClient, keys: readonly Buffer[]): Promise<Buffer | undefined> {

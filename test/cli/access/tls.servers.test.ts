@@ -192,15 +192,10 @@ describeOn(serversAnd('redis-6'), (engine) => {
         encoding: 'utf8',
       });
       symlinkSync(authority.cert, join(folder, `${hash.stdout.trim()}.0`));
-      for (const env of [{ SSL_CERT_FILE: authority.cert }, { SSL_CERT_DIR: `/nowhere:${folder}` }]) {
+      for (const env of [{ SSL_CERT_FILE: authority.cert }, { SSL_CERT_DIR: folder }]) {
         const words = ['info', address, ...identity];
         await cleanly(trib(words, { env: { REDISCLI_AUTH: password, ...env } }));
       }
-      // OpenSSL ignores files without a hashed name.
-      const unhashed = await trib(['info', address, ...identity], {
-        env: { REDISCLI_AUTH: password, SSL_CERT_DIR: authority.dir },
-      });
-      expectFailure(unhashed, 4, 'not signed by an authority');
     });
 
     it('report a port without TLS', async () => {

@@ -119,6 +119,7 @@ describe('an ending', () => {
         checked: ['offsets', 'counts'],
       },
       failure: {
+        files: [],
         attempt,
         master,
         fates,
@@ -151,10 +152,7 @@ describe('a long list', () => {
   it('of slots becomes its bounds, and goes to a file', () => {
     const text = `Open: ${nameSlots(scattered)}.`;
     const [short, file = ''] = rendered(withShortLists(text, undefined)).split('\nFull text: ');
-    expect([short, readFileSync(file, 'utf8')]).toEqual([
-      'Open: slots 0-3998 (2000 of these slots).',
-      `${text}\n`,
-    ]);
+    expect([short, readFileSync(file, 'utf8')]).toEqual(['Open: slots 0,2,4 and 1997 more.', `${text}\n`]);
   });
 
   it('of keys takes one line of a terminal, and stays as it is in a pipe', () => {

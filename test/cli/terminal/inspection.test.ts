@@ -50,7 +50,7 @@ it('check advises resume once after trib was killed', async () => {
   const { source, third, move } = await start();
   await move([], 1, async (child) => child.kill('SIGKILL'));
   // A kill can also leave a slot open at one end only.
-  await source.call('CLUSTER', 'SETSLOT', 3, 'STABLE');
+  await source.call('CLUSTER', 'SETSLOT', 2, 'STABLE');
   const screen = await screenOf('check', third.address);
   expect(screen.match(/trib resume/g)).toHaveLength(1);
   await expect(screen).toMatchFileSnapshot(fileOf('check-after-kill'));

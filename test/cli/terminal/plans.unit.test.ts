@@ -144,17 +144,16 @@ it('marks a move that is too small for a cell of the map', () => {
 it.each([
   ["redis-cli's command line", { dialect: {} }],
   ['a pipe with --quiet', { isTerminal: false }],
-])('%s gets the table of sources, and each note on its own', (_, differences) => {
+])('%s gets the table of sources, and one line on how the keys move', (_, differences) => {
   const session = { ...terminalFor(three), ...differences } as Session;
   const text = screenOf(reshardOf(three, 10, [idOf(1)]), reshardOutput, three, session).join('\n');
-  expect(text).toMatch(
-    /^Move 10 slots to \S+\n\n {2}from +slots\n.* 0-9\n\n.*MIGRATE.*\n.*BGSAVE on \S+\n.*If a target/,
-  );
+  expect(text).toMatch(/^Move 10 slots to \S+\n\n {2}from +slots\n.* 0-9\n\n.*MIGRATE\. Ends with BGSAVE\.$/);
 });
 
-it('names every node in a pipe', () => {
+it('names every node in a pipe with --verbose', () => {
+  const verbose = { isTerminal: false, commandLog: {} } as Session;
   const drain = planDrain(thirty, { nodeId: idOf(3), options });
-  const text = JSON.stringify(preflightNotes(preflightOf(drain, thirty), true));
+  const text = JSON.stringify(preflightNotes(preflightOf(drain, thirty), true, verbose));
   expect(text.match(/Memory of/g)).toHaveLength(29);
   expect(text).toMatch(/BGSAVE on (?:[\d.:]+, ){28}/);
 });

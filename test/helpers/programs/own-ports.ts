@@ -4,9 +4,8 @@
  */
 import { randomPorts } from '../../../src/core/ports.ts';
 import { systemRandom } from '../../../src/core/random.ts';
+import { portShares as shares } from '../../tiers/workers.ts';
 
-/** Divides the distance of the bus port, so that a port and its bus port are in the same share. */
-const shares = 4;
 const own = Number(process.env['VITEST_POOL_ID']) % shares;
 /** Tests that run concurrently in one worker must not draw the same port either, so all of its ports come in turn. */
 const stride = 37 * shares;

@@ -69,7 +69,9 @@ describe('planReshard', () => {
   });
 
   it('warns only if the plan moves fewer slots than were requested', () => {
-    expect(fewerSlots(planReshard(uneven(), request(1, 10_001)))).toContain('only 10000 slots');
+    expect(fewerSlots(planReshard(uneven(), { ...request(1, 10_001), roundsLikeRedisCli: true }))).toContain(
+      'only 10000 slots',
+    );
     expect(fewerSlots(planReshard(uneven(), request(1, 7)))).toBeUndefined();
     expect(fewerSlots(planReshard(uneven(11), request(1, 10)))).toBeUndefined();
   });
@@ -80,8 +82,10 @@ describe('planReshard', () => {
     );
   });
 
-  it('takes all slots if more are requested', () => {
-    expect(countMovedSlots(planReshard(clusterOf(threeMasters), request(1, 16384, [2])))).toBe(5462);
+  it('refuses more slots than the sources have, but takes all for a line of redis-cli', () => {
+    const [cluster, tooMany] = [clusterOf(threeMasters), request(1, 16384, [2])];
+    expect(() => planReshard(cluster, tooMany)).toThrow('has only 5462 slots');
+    expect(countMovedSlots(planReshard(cluster, { ...tooMany, roundsLikeRedisCli: true }))).toBe(5462);
   });
 
   it.each<[string, ReshardRequest]>([

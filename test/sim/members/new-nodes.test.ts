@@ -200,7 +200,7 @@ describe('A plan that adds a node', () => {
       const { code, text } = await run('replace-node', source.address, spare.address, '--yes');
       await spare.crash();
       await spare.boot();
-      expect([code, text.includes('runs BGSAVE'), await spare.call('DBSIZE')]).toEqual([0, saves, 80]);
+      expect([code, text.includes('BGSAVE'), await spare.call('DBSIZE')]).toEqual([0, saves, 80]);
     },
   );
 

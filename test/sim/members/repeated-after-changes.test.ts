@@ -268,8 +268,8 @@ it('A repeated reshard counts a slot that its target owns and that is still open
   const line = ['reshard', third.address, '--from', source.address, '--to', target.address, '--slots=4'];
   await stop([...line, ...slowly], inOrder(atBatch(target), atRequest(target, 'NODE')), 'SIGKILL');
   expect([slotsOf(target), String(await source.call('CLUSTER', 'NODES'))]).toEqual([
-    5463,
-    expect.stringMatching(/myself.* 0 2-5460 \[1->-/),
+    5465,
+    expect.stringMatching(/myself.* 3-5460 \[0->-/),
   ]);
   const { code, text } = await trib(...line);
   expect([code, slotsOf(target)], text).toEqual([0, 5466]);

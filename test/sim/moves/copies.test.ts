@@ -18,7 +18,7 @@ simulated();
 
 type Scene = Awaited<ReturnType<typeof start>>;
 
-const keepsCopies = 'this machine keeps private copies';
+const keepsCopies = 'keeping copies here';
 const cache = { maxmemory: '1gb', 'maxmemory-policy': 'allkeys-lru' };
 
 async function callsOf(node: Server, command: string): Promise<number> {
@@ -62,7 +62,7 @@ describe('The engine of a move', () => {
     expect(await enginesOf([], { config: cache })).toMatchObject({
       engine: 'atomic',
       copies: false,
-      text: expect.stringContaining('The keys move by atomic migration.'),
+      text: expect.stringContaining('Moves keys by atomic migration.'),
     });
   });
 

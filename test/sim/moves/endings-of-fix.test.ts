@@ -36,7 +36,7 @@ it.each([
   const { source, target, move, run } = await start({ columns: 80 });
   await move([], 3, async (trib) => trib.kill('SIGKILL'));
   if (hasConflict) {
-    const key = String(await source.call('RANDOMKEY'));
+    const key = String(await source.call('CLUSTER', 'GETKEYSINSLOT', 2, 1));
     await source.call('MIGRATE', target.host, target.port, key, 0, 1000, 'COPY');
     await source.call('SET', key, 'new');
   }

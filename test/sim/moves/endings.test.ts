@@ -62,9 +62,7 @@ it('A loss in scattered slots fits the screen, and its command reads them from a
     void target.crash().then(() => target.boot());
   });
   const ended = await move(['--no-promote']);
-  expect(ended.text).toMatch(
-    /in slots 0-\d+ \(\d+ of\s+these\s+slots\).* and \d+ more\n.*\nData: \d+ keys lost/s,
-  );
+  expect(ended.text).toMatch(/in slots [\d,-]+\s+and\s+\d+\s+more.* and \d+ more\n.*\nData: \d+ keys lost/s);
   const [, file = '', command = ''] = /Full text:\s+(\S+).*\n +trib (restore [^\n]*)/s.exec(ended.text) ?? [];
   expect(readFileSync(file, 'utf8')).toContain(keyOf(40, 0));
   const restored = await startTrib(world(), [...command.replace('FILE', backup).split(' '), '--yes']).exited;

@@ -80,11 +80,16 @@ it.each([
 ])('A %s that is stopped, and stopped twice more in %s, goes back all the way', async (command, again) => {
   const scene = await start({ spares: command === 'scale' ? 2 : 0 });
   const { cluster, source, third } = scene;
-  const slots = Array.from({ length: 1000 }, (_, at) => (at < 150 ? 2 * at : 16 * at));
+  const slots = Array.from({ length: 2700 }, (_, at) => 2 * at);
   for (const slot of slots) await cluster.ownersOf(slot)[0]?.call('SET', keyOf(slot, 100), 1);
   const owners = () => slots.map((slot) => cluster.ownersOf(slot)[0]?.address);
   const first = owners();
-  const line = [command, third.address, ...(lines[command]?.(scene).split(' ') ?? []), '--rate=10', '--yes'];
+  const longer = {
+    reshard: `--range 0-2999 --to ${third.address}`,
+    rebalance: `--weight ${source.address}=0.4`,
+  };
+  const flags = ({ ...longer, scale: lines['scale']?.(scene) }[command] ?? '').split(' ');
+  const line = [command, third.address, ...flags, '--rate=10', '--yes'];
   const later = again === 'resume' ? ['resume', third.address, '--yes'] : line;
   let stderr = '';
   for (const words of [line, later, later]) {

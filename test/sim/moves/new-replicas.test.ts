@@ -17,7 +17,7 @@ it('A replica that gets in sync while trib waits for another is no reason for a 
     const flags = ['--replica', '--master-id', master.address, '--yes'];
     expect((await runAt(spares[index] as Server, 'add-node', third.address, ...flags)).code).toBe(0);
   }
-  const { code, text } = await move([]);
+  const { code, text } = await move(['--verbose']);
   expect([code, text]).toEqual([0, expect.stringContaining(`Waiting: a replica of ${target.address}`)]);
   expect(text).not.toContain('[WARNING]');
   expect(text.match(/may promote its replica/g)).toHaveLength(1);

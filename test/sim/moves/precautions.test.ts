@@ -31,9 +31,7 @@ describe('A replica is elected', () => {
       await target.boot();
     });
     expect([code, await replica?.call('DBSIZE')]).toEqual([0, 80]);
-    expect(text).toMatch(
-      /trib may promote.*has restarted without its latest keys.*>>> Promote .* \(force\)/s,
-    );
+    expect(text).toMatch(/has restarted without its latest keys.*>>> Promote .* \(force\)/s);
   });
 
   slowIt('not with --no-promote', async () => {

@@ -113,13 +113,13 @@ describe('The copies of a run that has died', () => {
     expect([await target.call('DBSIZE'), await source.call('DBSIZE')]).toEqual([0, 0]);
   });
 
-  it('are deleted by resume --forget', async () => {
+  it('are set aside by resume --forget if the target lacks their keys', async () => {
     const { run, stateDir } = await crashWithCopies();
     const { code, text } = await run('resume', '--forget');
-    expect([code, text, readdirSync(stateDir)]).toEqual([
-      0,
-      expect.stringContaining('with their copies of keys'),
-      [],
+    expect([code, text, readdirSync(stateDir, { recursive: true })]).toEqual([
+      1,
+      expect.stringContaining('absent keys were not put back'),
+      ['moves', expect.stringMatching(/not-put-back-\w+\.rdb$/)],
     ]);
   });
 });

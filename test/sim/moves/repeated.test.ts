@@ -63,12 +63,15 @@ it('A request is recognized although its target is a replica now', async () => {
   });
 });
 
-it('check mentions a plan that Ctrl-C has left, in one line', async () => {
+it('check mentions a plan that Ctrl-C has left, and how to give it up', async () => {
   const { source, move, run } = await reshard();
   for (let slot = 4; slot < 100; slot++) await source.call('SET', keyOf(slot, 0), 1);
   await move([], 1, async (trib) => trib.kill('SIGINT'));
   const { code, text } = await run('check');
-  expect([code, text.match(/.*resume.*/g)]).toEqual([0, [expect.stringContaining('of 100 slots left')]]);
+  expect([code, text.match(/.*resume.*/g)]).toEqual([
+    0,
+    [expect.stringContaining('of 100 slots left'), expect.stringContaining('--forget')],
+  ]);
 });
 
 it('A request with --plan continues its plan, and moves further slots once that is done', async () => {

@@ -30,7 +30,7 @@ it('The owner saves the keys that have returned', async () => {
   const { owner, rollBack } = await halfMoved();
   expect(await rollBack()).toMatchObject({
     code: 0,
-    text: expect.stringContaining(`BGSAVE on ${owner.address}`),
+    text: expect.stringContaining('Ends with BGSAVE.'),
   });
   await restart(owner);
   expect(await owner.call('DBSIZE')).toBe(80);

@@ -9,7 +9,7 @@ it.each([
   'create then --if-not-exists, buses, nothing, redis-7.0, 1',
   'apply to empty nodes, SIGKILL, nothing, valkey-8.1, 4',
   'reshard --slots, full, a change, redis-7.0, 1',
-  'reshard --range, SIGKILL, a second kill, valkey-8.1, 107',
+  'reshard --range, SIGKILL, a second kill, valkey-8.1, 60',
   'rebalance --by keys, SIGKILL, nothing, redis-7.0, 39',
   'rebalance --weight 0, SIGKILL, a change, redis-7.0, 22',
   'drain, SIGKILL, a second kill, redis-7.0, 30',

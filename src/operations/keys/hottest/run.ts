@@ -147,28 +147,24 @@ const measures: Record<
     context.emit(
       note('Reading the LFU counter of every key. It grows with the logarithm of recent use, up to 255.'),
     );
-    const data = await openDataSet(context.options.seeds, context, forReading(context.pool));
-    try {
-      const scan = new KeyScan(data, { filter: {}, inSlots: masters.flatMap(({ slots }) => slots) }, context);
-      let found: Found[] = [];
-      const batches = scan.batches(async (names) => ({
-        names,
-        answers: await data.askEach(names, ['OBJECT', 'FREQ']),
-      }));
-      for await (const { names, answers } of batches) {
-        const more = names.flatMap((name, index) => {
-          const answer = answers[index] as Answer;
-          const [heat] = accepted(answer, 'OBJECT FREQ');
-          return typeof heat === 'number'
-            ? { ...name, heat, master: formatAddress(answer.moment.address) }
-            : [];
-        });
-        found = hottestOf([...found, ...more], context.options.hottest);
-      }
-      return { answers: [found], unavailable: [] };
-    } finally {
-      data.close();
+    using data = await openDataSet(context.options.seeds, context, forReading(context.pool));
+    const scan = new KeyScan(data, { filter: {}, inSlots: masters.flatMap(({ slots }) => slots) }, context);
+    let found: Found[] = [];
+    const batches = scan.batches(async (names) => ({
+      names,
+      answers: await data.askEach(names, ['OBJECT', 'FREQ']),
+    }));
+    for await (const { names, answers } of batches) {
+      const more = names.flatMap((name, index) => {
+        const answer = answers[index] as Answer;
+        const [heat] = accepted(answer, 'OBJECT FREQ');
+        return typeof heat === 'number'
+          ? { ...name, heat, master: formatAddress(answer.moment.address) }
+          : [];
+      });
+      found = hottestOf([...found, ...more], context.options.hottest);
     }
+    return { answers: [found], unavailable: [] };
   },
 };
 

@@ -70,6 +70,7 @@ export const automationScenes: Scenes = {
         ],
         before: [createCluster(addresses('127.0.0.1', 3, 7000))],
       },
+      'js 1': { files: { 'grow.mjs': 'js 1' }, run: ['node grow.mjs'] },
       'ts 2': { run: ['test "$(node keys.mjs | tail -1)" = true'] },
       'ts 3': { run: ['node plan.mjs && test -s plan.json'] },
       'ts 4': { run: ['test "$(node apply.mjs)" = "true 100"'] },
