@@ -4,7 +4,7 @@ import type { Topology } from '../../cluster/model/topology.ts';
 import type { Text } from '../../core/advice.ts';
 import { counted } from '../../core/counted.ts';
 import type { Finished, TribEvent } from '../../events/events.ts';
-import { slotsAtTarget } from '../../plan/earlier/half-done.ts';
+import { doneMovesOf, slotsAtTarget } from '../../plan/earlier/half-done.ts';
 import { operationTraits } from '../../plan/operation-traits.ts';
 import type { Plan } from '../../plan/plan.ts';
 import { countMovedSlots, withoutSlots } from '../../plan/slots-of-plan.ts';
@@ -86,7 +86,8 @@ export async function* withSlotsLeft(
     if (!hasEarlierRun()) yield event;
     else if (event.type === 'planned') {
       moved = slotsAtTarget(event.plan, event.topology);
-      yield { ...event, plan: { ...event.plan, steps: event.plan.steps.map(restOf) } };
+      const done = doneMovesOf(event.plan, event.topology);
+      yield { ...event, plan: { ...event.plan, ...done, steps: event.plan.steps.map(restOf) } };
     } else if (event.type === 'step-started' || event.type === 'step-finished')
       yield { ...event, step: restOf(event.step) };
     else if (event.type === 'interrupted') yield { ...event, left: event.left.map(restOf) };

@@ -1,8 +1,12 @@
 /**
  * Decides what a failure has cost, for the live run, `trib resume` and `trib fix` alike. Pure.
  *
- * There is one table for each kind of observation, and its first row that applies decides. Two smaller tables come before these:
- * `changeOf` and `fateOfWrites` in protocol/text/history.ts for a shard, and judge-batches.ts for a single key.
+ * The files of move/observe/ ask the servers, and hand in an observation. Each kind of observation has a table here, and
+ * the first row that applies decides. The result is a list of verdicts, which may be empty, and what the run does next.
+ *
+ * For example, a target dies and its replica is promoted. batches.ts has found that 40 keys of the last batch are lost. If
+ * this machine has their copies, the table for targets gives a verdict of 40 lost keys, and leaves them to the put-back.
+ * If it has none, and the dead master may still return with the keys, the verdict is only "unknown".
  */
 
 import { sumOf } from '../../core/collections.ts';

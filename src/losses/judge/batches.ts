@@ -1,7 +1,13 @@
 /**
- * Decides what a failure of its target has done to each batch of a move: kept, lost or unknown. Pure.
+ * Decides what a failure of its target has done to each key of a move: kept, lost or unknown. Pure.
  *
- * The readings around a batch place it before or beyond the cut (protocol/text/history.ts). Where they do not, its keys are looked up.
+ * A failure loses only the end of a master's writes, and the successor reports the offset at which that end begins: the
+ * cut. The journal has the target's offset before and after each batch, so most batches lie clearly on one side of the cut
+ * (protocol/text/history.ts). The keys of the others are looked up by name.
+ *
+ * For example, three batches have ended at the offsets 100, 200 and 300, and the cut is at 150. The first is kept, and the
+ * third is lost, so its absent keys are put back. An absent key of the second is lost only if no client has deleted
+ * anything. Otherwise it is unknown, and its copy is set aside for the operator.
  */
 
 import type { Fate } from '../../protocol/text/history.ts';

@@ -1,4 +1,12 @@
-/** Decides whether the keys that are missing after a plan are lost, explained by clients and expiry, or in doubt. Pure. */
+/**
+ * Decides whether the keys that are missing at the end of a plan are lost, explained or in doubt. Pure.
+ *
+ * No master has failed here, so there is no cut to go by. What is left are the counts of keys, a sample, and the deletions
+ * and expiries that the servers have counted. Keys are lost only if more are missing than all of these can explain.
+ *
+ * For example, 1,000 keys were sent and 990 are found. If the servers have counted no removal, 10 are lost. If they have
+ * counted 12 expiries, the keys are complete. One DEL can remove any number, so after a DEL the sample has to decide.
+ */
 
 import { sumOf } from '../../core/collections.ts';
 import { counted } from '../../core/counted.ts';

@@ -1,4 +1,9 @@
-/** Says what is known of the data when a run ends: safe, lost, or unknown and what was checked. Pure. */
+/**
+ * Says what is known of the data when a run ends: safe, lost, or unknown and what was checked. Pure.
+ *
+ * This sums up verdicts, and the worst one decides. For example, a run whose account is complete, but whose target has
+ * restarted since with fewer keys, ends as "unknown".
+ */
 
 import { nothingChanged } from '../../core/advice.ts';
 import { sumOf } from '../../core/collections.ts';

@@ -12,8 +12,8 @@ import { type Ran, run, trib } from '../../helpers/programs/run.ts';
 // Sentinel), commit bbbe43d from 15600 and 15610, commit 12a10d6 from 15700 and 15710, commit 2688258 from 15800, 15810
 // and 15820, commit d13d3cb9 from 15900, 15910, 15920 and 15930, commit bf9fffb from 16000 to 16050,
 // commit f662c1ff from 16100 to 16140, commit 9111128d from 16200 to 16243, commit f991c033 from 16300 to
-// 16380, commit 53d80c74 from 16400 to 16451, commit 2487431d from 16500 to 16532, and bus ports 10000 above.
-// The tests open copies with free ports instead.
+// 16380, commit 53d80c74 from 16400 to 16451, commit 2487431d from 16500 to 16532, commit cab21e81 from 16600 to 16621,
+// and bus ports 10000 above. The tests open copies with free ports instead.
 export const released = join(import.meta.dirname, '../../fixtures/released');
 export const nodeCount = 6;
 
@@ -30,7 +30,7 @@ export const at = (index: number): string => `127.0.0.1:${ports[index]}`;
 
 function onFreePorts(text: string): string {
   return text.replaceAll(
-    /\b([123])(540|55[02]|56[01]|57[01]|58[0-2]|59[0-3]|60[0-5]|6[12][0-4]|63[0-7]|638(?=0)|64[0-4]|65[0-3])([0-5]|(?<=610)[6-8]|(?<=620)6|(?<=630)9|(?<=636)[67])\b/g,
+    /\b([123])(540|55[02]|56[01]|57[01]|58[0-2]|59[0-3]|60[0-5]|6[12][0-4]|63[0-7]|638(?=0)|64[0-4]|65[0-3]|66[0-2])([0-5]|(?<=610)[6-8]|(?<=620)6|(?<=630)9|(?<=636)[67])\b/g,
     (_, kind, series, index) =>
       String(
         (ports[
@@ -78,7 +78,7 @@ export async function output(words: readonly string[], env: Record<string, strin
 
 /** Returns the path of a document that the last release has printed in a test with the files of `release`. */
 function recorded(release: string, document: string): string {
-  return join(released, '1.0.0-2487431d/documents', `with-${release.split('-')[0]}`, document);
+  return join(released, '2.0.0-cab21e81/documents', `with-${release.split('-')[0]}`, document);
 }
 
 /** Returns an assertion that `text` has every field of a recorded document. */

@@ -5,7 +5,7 @@ import { parse } from 'yaml';
 import { run } from '../../helpers/programs/run.ts';
 
 const root = join(import.meta.dirname, '../../..');
-const released = join(root, 'test/fixtures/released/1.0.0-2487431d');
+const released = join(root, 'test/fixtures/released/2.0.0-cab21e81');
 
 async function compare(before: string, after: string): Promise<string> {
   const script = join(import.meta.dirname, 'compare-interface.mjs');
@@ -16,15 +16,10 @@ async function compare(before: string, after: string): Promise<string> {
 describe('the interface of the last release', () => {
   it.each([
     ['every command, alias, flag, option and default', 'manifest.json', 'oclif.manifest.json'],
+    ['every export of trib', 'index.txt', 'src/index.ts'],
     ['every export of trib/testing', 'testing-index.txt', 'src/testing/index.ts'],
   ])('is still compatible: %s', async (_, before, after) => {
     expect(await compare(before, after)).toBe('No incompatible changes.');
-  });
-
-  it('has lost only the exports for which the changelog has an upgrade step', async () => {
-    expect(await compare('index.txt', 'src/index.ts')).toBe(
-      'export look: removed\nexport LookOptions: removed',
-    );
   });
 
   it('has the inputs, defaults and outputs of the action', () => {

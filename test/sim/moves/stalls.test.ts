@@ -56,7 +56,7 @@ it('A source that only trib cannot reach is named, and the move ends', async () 
     ),
   );
   expect([code, text]).toEqual([6, expect.stringMatching(/for its reply to MIGRATE.*trib resume/s)]);
-    // Most of that is --join-timeout, for an election.
+  // Most of that is --join-timeout, for an election.
   expect(nowMs() - beginMs).toBeLessThan(180_000);
 });
 

@@ -1,5 +1,5 @@
 /** The scenes of the pages for new users and contributors. */
-import { addresses, type Scene, type Scenes } from '../scene.ts';
+import { addresses, createCluster, type Scene, type Scenes } from '../scene.ts';
 
 const pids = /(?<= ok +)\d+(?= {2})/g;
 /** A move raises the epoch of its target once or several times. */
@@ -31,7 +31,7 @@ const tutorialScene: Scene = {
 
 const installing = {
   'npm ci && npm pack': 'installs packages, which needs the network',
-  'npm install --global ./trib-2.0.0.tgz': 'changes this machine, and needs the network',
+  'npm install --global ./trib-3.0.0.tgz': 'changes this machine, and needs the network',
 };
 const longRun = 'npm run test:long -- installs runs it';
 
@@ -40,12 +40,10 @@ export const startScenes: Scenes = {
     notRun: { ...installing, 'npm ci && npm test': 'needs the network; .ci/run runs it' },
     steps: {
       'npm ci && npm run demo': { words: { 'npm ci && npm': 'npm --prefix "$PROJECT"' } },
-      'trib create 127.0.0.1:7001 127.0.0.1:7002 127.0.0.1:7003 --yes': {
-        fresh: addresses('127.0.0.1', 3, 7001),
-      },
       'trib reshard 127.0.0.1:7001 --from 127.0.0.1:7001 --to 127.0.0.1:7002 --slots 1000 --yes': {
         before: [
-          'trib wait 127.0.0.1:7001',
+          createCluster(addresses('127.0.0.1', 3, 7001)),
+          "trib config set 127.0.0.1:7001 save '3600 1' --yes",
           "seq 20000 | sed 's/.*/set key:& v/' | redis-cli -c -u redis://127.0.0.1:7001",
         ],
       },
@@ -56,7 +54,7 @@ export const startScenes: Scenes = {
     steps: {},
     notRun: {
       ...installing,
-      'npm install --save-dev ../trib/trib-2.0.0.tgz': 'needs the network',
+      'npm install --save-dev ../trib/trib-3.0.0.tgz': 'needs the network',
       'npm install --global "$(npm pack --silent --allow-git=all git+URL)"': longRun,
       'npm install --save-dev --allow-git=root git+URL': longRun,
     },
