@@ -195,7 +195,9 @@ export const translations = {
   }),
   async restore({ range, rangeFile }) {
     const text = typeof rangeFile === 'string' ? (await readFile(rangeFile, 'utf8')).trim() : range;
-    return { ranges: text === undefined || text === null ? undefined : parseRanges(String(text)) };
+    return {
+      ranges: text === undefined || text === null ? undefined : parseRanges(String(text as string | number)),
+    };
   },
   scale: async (given) => ({
     ...(await moving(given)),

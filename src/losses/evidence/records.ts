@@ -70,7 +70,7 @@ export interface SlotRecord {
   readonly toOffset?: number | undefined;
 }
 
-export interface Dump {
+interface Dump {
   readonly payload: Buffer;
   /** By the clock of this machine; 0 for never. */
   readonly expireAtMs: number;

@@ -1,5 +1,3 @@
-/** The files of commit cab21e81 (2.0.0). */
-import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { at, output, useSetUp } from './data.shared.ts';
@@ -7,6 +5,7 @@ import {
   expectStrings,
   expectTenKeys,
   hideRestart,
+  resumeAndRestore,
   slotsOf,
   startStoppedMove,
   startWithState,
@@ -16,13 +15,12 @@ useSetUp();
 
 const release = '2.0.0-cab21e81';
 
-it('resume puts back the copies of a journal that has them as raw bytes', async () => {
+it('resume recovers the copies of a journal that has them as raw bytes', async () => {
   // The target has lost the keys that it had received, and the source has saved without them.
-  const { moves, env } = await startStoppedMove(`${release}/copies`);
-  expect(await output(['resume', at(0), '--yes'], env)).toContain('Put back');
+  const { env } = await startStoppedMove(`${release}/copies`);
+  await resumeAndRestore(env);
   expect(await slotsOf(1)).toBe('0-3999 5461-10922');
   await expectStrings();
-  expect(existsSync(moves)).toBe(false);
 });
 
 it('a plan moves its slots', async () => {

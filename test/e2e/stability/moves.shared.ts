@@ -1,13 +1,15 @@
 /** Starts and reads the clusters in which an earlier version has left an unfinished move. */
-import { existsSync, readdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+
+import { existsSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Cluster, Redis } from 'ioredis';
 import { expect, onTestFinished } from 'vitest';
 import { parseInfo } from '../../../src/protocol/text/info.ts';
+import { trib } from '../../helpers/programs/run.ts';
 import { startTrib } from '../../helpers/programs/running-program.ts';
 import { textAt } from '../../helpers/servers/clusters.ts';
 import { until } from '../../helpers/servers/servers.ts';
-import { at, clusterIn, copyOf, ports } from './data.shared.ts';
+import { at, clusterIn, copyOf, output, ports } from './data.shared.ts';
 
 export const ask = (index: number, ...words: string[]): Promise<string> =>
   textAt(ports[index] ?? 0, ...words);
@@ -147,4 +149,14 @@ export async function expectMovedKeys(): Promise<void> {
   expect(await client.call('HPEXPIRETIME', hash, 'FIELDS', 2, 'a', 'b')).toEqual([expiry, -1]);
   expect(await client.lrange(list, 0, -1)).toEqual(['x', 'y']);
   expect(Math.abs((await client.pexpiretime(list)) - expiry)).toBeLessThan(60_000);
+}
+
+/** Resumes a move whose nodes have all restarted. No loss can be proven then, so the copies come back by the advised restore. */
+export async function resumeAndRestore(env: Record<string, string>): Promise<void> {
+  const { code, stdout } = await trib(['resume', at(0), '--yes', '--json'], { env });
+  const next: { command: string[] }[] = JSON.parse(stdout).error?.next ?? [];
+  const [, ...restore] = next.find(({ command }) => command[1] === 'restore')?.command ?? [];
+  expect([code, restore[1]], stdout).toEqual([1, expect.stringContaining('not-put-back')]);
+  await output([...restore, '--yes'], env);
+  rmSync(restore[1] ?? '');
 }
