@@ -8,7 +8,11 @@ import type { Guards } from '../../guards/guards.ts';
 import { KeysEvicted } from '../../guards/stops.ts';
 import type { TargetGuard } from '../../guards/target-guard.ts';
 import type { LossReport } from '../../losses/evidence/records.ts';
-import type { MissingKeysVerdict } from '../../losses/judge/missing-keys.ts';
+import {
+  type MissingKeysVerdict,
+  suggestsEviction,
+  wereSentElsewhere,
+} from '../../losses/judge/missing-keys.ts';
 import type { KeyBatch } from '../../losses/judge/unconfirmed.ts';
 import { batchesAtRisk } from '../../losses/judge/unconfirmed.ts';
 import type { Losses } from '../../losses/words/losses.ts';
@@ -138,7 +142,7 @@ function undecided(
   ofFailures: Losses,
   ended: Ended,
 ): Losses {
-  const losses = missing.length <= maxTakenByClients ? [] : probableEvictions(ended);
+  const losses = suggestsEviction(missing.length) ? probableEvictions(ended) : [];
   if (is === 'unchecked' && losses.length === 0) return { ...ofFailures, prevented: why };
   const examples = missing.length === 0 ? '' : ` Check, for example: ${missing.slice(0, 3).join(', ')}`;
   const unclear = byCounts('unknown', ended.counts.found === null ? 'not-counted' : 'count-differs', 0);
@@ -149,9 +153,6 @@ function undecided(
     failures: ofFailures.failures ?? unclear,
   };
 }
-
-/** A few missing keys stay a doubt, because a blocked consumer takes a job as soon as it arrives. */
-const maxTakenByClients = 10;
 
 /** Keys have vanished from a copy. An eviction fails a run, so this does where it cannot be ruled out. */
 function probableEvictions({ flows, facts }: Ended): TribError[] {
@@ -246,5 +247,5 @@ async function wentElsewhere({ counts: { sent, shortfall }, flows, recount }: En
     if (!areContinuous(target.info, now)) return false;
     restored += callsBetween(target.info, now).get('restore') ?? 0;
   }
-  return restored * 2 < sent;
+  return wereSentElsewhere(sent, restored);
 }

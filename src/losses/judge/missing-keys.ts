@@ -207,3 +207,26 @@ function lost(shortfall: number, missing: number, removed: number): MissingKeysV
     removed === 0 ? 'none was deleted or has expired' : `at most ${removed} were deleted or have expired`;
   return { is: 'lost', why: `${lacking} that were sent are not on their target, although ${others}.` };
 }
+
+const slowerBy = 3;
+
+/** True if keys have gone on vanishing, while trib watched, fast enough to explain those that are missing after the plan. */
+export function isVanishingExplained(
+  watched: { readonly keys: number; readonly ms: number },
+  missing: { readonly keys: number; readonly ms: number },
+): boolean {
+  return (watched.keys * slowerBy * missing.ms) / watched.ms >= missing.keys;
+}
+
+/** A few missing keys stay a doubt, because a blocked consumer takes a job as soon as it arrives. */
+const maxTakenByClients = 10;
+
+/** True if so many keys are missing that an eviction which the server does not report is the likely cause. */
+export function suggestsEviction(missing: number): boolean {
+  return missing > maxTakenByClients;
+}
+
+/** True if the targets of an import have executed so few RESTORE commands that the keys went to other servers. */
+export function wereSentElsewhere(sent: number, restored: number): boolean {
+  return restored * 2 < sent;
+}
