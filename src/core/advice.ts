@@ -54,8 +54,8 @@ export interface Remedy {
   readonly ofSource?: Remedy;
   /** What a terminal shows in its place. */
   readonly brief?: readonly Remedy[];
-  /** True if the remedy only describes the run or the cluster, and asks for no action. */
-  readonly isState?: true;
+  /** True if the remedy only describes the run or the cluster, and asks for no action. False keeps it among the steps. */
+  readonly isState?: boolean;
   /**
    * True if the command has only flags that the operator has typed. A --replace in it then does
    * not count as undoing work.

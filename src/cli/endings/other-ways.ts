@@ -44,7 +44,8 @@ export function otherWays(record: RunRecord): Remedy[] {
 }
 
 function way(aim: string, commands: readonly AdvisedCommand[]): Remedy {
-  return asAlternative(joinText([`${aim}:`, ...commands], '\n  '));
+  // It is a way on, and must not be shown as a side remark before the advice to continue.
+  return { ...asAlternative(joinText([`${aim}:`, ...commands], '\n  ')), isState: false };
 }
 
 /** The master that each moved slot has had at first, and the one that has it now. */

@@ -59,6 +59,10 @@ export function isSetAside(path: string): boolean {
   return basename(path).startsWith(setAsidePrefix);
 }
 
+export function pathOfSetAside(dir: string, name: string): string {
+  return join(dir, `${setAsidePrefix}${name}.rdb`);
+}
+
 export class JournalFolder {
   readonly dir: string;
 
@@ -103,7 +107,7 @@ export class JournalFolder {
 
   /** Returns the path of an RDB file for copies that were not put back. It is left for the operator to delete. */
   pathOfSetAside(name: string): string {
-    return join(this.dir, `${setAsidePrefix}${name}.rdb`);
+    return pathOfSetAside(this.dir, name);
   }
 
   /** Returns the path of a damaged file of batches, which is left for the operator too. */

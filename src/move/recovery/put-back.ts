@@ -1,9 +1,11 @@
 /** Puts lost keys back from the copies in the journal, and sets the other copies aside. Overwrites nothing. */
 
+import { rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { ReplyError } from '../../client/command.ts';
 import { advice, say, type Text } from '../../core/advice.ts';
 import { counted } from '../../core/counted.ts';
-import { expectSystemError } from '../../core/expected-errors.ts';
+import { expectSystemError, unlessSystemError } from '../../core/expected-errors.ts';
 import { deletedKeysWarning, note, warning } from '../../events/events.ts';
 import type { Batch } from '../../losses/evidence/records.ts';
 import type { CopyUse } from '../../losses/judge/batches.ts';
@@ -12,6 +14,7 @@ import { nameSlots, SlotSet } from '../../protocol/slots/slot-set.ts';
 import { isBusyKeyError } from '../../protocol/text/server-replies.ts';
 import type { MoveContext } from '../context.ts';
 import type { KeyCopy } from '../journal/batch-records.ts';
+import { pathOfSetAside } from '../journal/folder.ts';
 import type { CopyPlace, UseCopies } from '../observe/examine.ts';
 import type { PresentShards } from '../observe/present-shards.ts';
 import { refuseAny } from '../slot-commands.ts';
@@ -74,7 +77,9 @@ export class Restorer {
 
   /** Deletes the files again, if the keys turn out to be safe or the journal stays for a later run. */
   dropFiles(): void {
-    this.#context.journal.folder?.remove(Array.from(this.#files.values(), ({ path }) => path));
+    for (const { path } of this.#files.values()) unlessSystemError(() => rmSync(path, { force: true }));
+    // This removes the folder of the journal if it is empty now.
+    this.#context.journal.folder?.remove([]);
     this.#files.clear();
   }
 
@@ -125,20 +130,32 @@ export class Restorer {
     return existing;
   }
 
-  /** Returns false if there is no state folder, or if the file cannot be written. */
+  /** Returns false if the file cannot be written. */
   #write(batch: Batch, indexes: readonly number[], kind: Kind, mustSucceed: boolean): boolean {
+    const begun = this.#files.get(kind);
+    let failure: unknown;
+    for (const file of begun ? [begun] : this.#newFiles(kind))
+      try {
+        file.add(batch.database, copiesAt(batch, indexes));
+        this.#files.set(kind, file);
+        return true;
+      } catch (error) {
+        expectSystemError(error);
+        failure ??= error;
+      }
+    if (mustSucceed) throw failure;
+    return false;
+  }
+
+  /**
+   * The places to try for a new file. A container often has no state folder that can be written. Absent keys then go to
+   * the temporary folder, because putting them back could revive deleted ones.
+   */
+  #newFiles(kind: Kind): SetAside[] {
     const { journal, random } = this.#context;
-    if (journal.folder === undefined) return false;
-    const file = this.#files.get(kind) ?? new SetAside(journal.folder.pathOfSetAside(random.hex(8)));
-    try {
-      file.add(batch.database, copiesAt(batch, indexes));
-    } catch (error) {
-      if (mustSucceed) throw error;
-      expectSystemError(error);
-      return false;
-    }
-    this.#files.set(kind, file);
-    return true;
+    const folders = [journal.folder?.dir ?? [], kind === 'absent' ? tmpdir() : []].flat();
+    const name = folders.length === 0 ? '' : random.hex(8);
+    return folders.map((dir) => new SetAside(pathOfSetAside(dir, name)));
   }
 }
 

@@ -59,7 +59,8 @@ export class SetAside {
 
   #endWith(bytes: Buffer): void {
     if (this.count > 0) truncateSync(this.path, this.#bytes);
-    appendFileSync(this.path, bytes, { mode: 0o600 });
+    // In a shared folder, a file that exists already could be somebody else's.
+    appendFileSync(this.path, bytes, { mode: 0o600, flag: this.count > 0 ? 'a' : 'ax' });
   }
 }
 

@@ -104,6 +104,22 @@ it.each([
   expect(owners()).toEqual(first);
 });
 
+it('The way to continue comes first, also if no target has to save', async () => {
+  const { source } = await start({ config: { save: '' } });
+  for (let slot = 4; slot < 1000; slot++) await source.call('SET', keyOf(slot, 0), 1);
+  const trib = startTrib(world(), [
+    'reshard',
+    source.address,
+    '--range=0-999',
+    '--to',
+    '7001',
+    '--rate=20',
+    '--yes',
+  ]);
+  void whenSent(source, /MIGRATE/, () => trib.kill('SIGINT'));
+  expect((await trib.exited).stderr).toMatch(/^(?!.*bgsave).*To continue.*Or leave the cluster.*Or go back/s);
+});
+
 it('Scattered slots go back by a plan', async () => {
   const { source, target, third, cluster } = await start();
   const slots = Array.from({ length: 200 }, (_, at) => 10 + 2 * at);

@@ -86,7 +86,7 @@ describe('On a large master', () => {
     const blocks = deletesFor(source, silentMs / 80);
     const { code, text } = await reshard('0-3');
     expect([code === 0, blocks], text).toEqual([ok, [silentMs]]);
-    expect(text).toContain('No sign of a loss');
+    expect(text).toContain(ok ? 'No sign of a loss' : '80 sent');
   });
 
   slowIt('a move outlasts any number of broken connections while it makes progress', async () => {

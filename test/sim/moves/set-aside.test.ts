@@ -1,9 +1,11 @@
 /** What becomes of the copies of absent keys, and of the files of a run that has no further use for them. */
-import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+
+import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { JournalFolder } from '../../../src/move/journal/folder.ts';
 import { RecordFile } from '../../../src/move/journal/record-file.ts';
+import { SetAside } from '../../../src/move/recovery/set-aside.ts';
 import { startTrib } from '../world/trib.ts';
 import { simulated } from '../world/vitest.ts';
 import type { Child } from '../world/world.ts';
@@ -118,10 +120,28 @@ describe('A key whose loss no server proves', () => {
     expect((await scene.run('resume', '--yes')).text).toContain(`trib restore ${file}`);
   });
 
-  it('is put back if no file can be written, and the run fails', async () => {
+  async function withoutStateFolder() {
     const scene = await start({ count: 3 });
     mkdirSync(join(scene.stateDir, '..'), { recursive: true });
     writeFileSync(scene.stateDir, 'in the way');
+    return scene;
+  }
+
+  it('goes to the temporary folder if the state folder cannot be written', async () => {
+    const scene = await withoutStateFolder();
+    const { code, text } = await scene.move([], 5, () => crashTarget(scene));
+    const [, file = ''] = printedRestore.exec(text) ?? [];
+    expect([code, dirname(file), statSync(file).mode & 0o777], text).toEqual([1, world().dir, 0o600]);
+    expect(await scene.target.call('DBSIZE')).toBeLessThan(80);
+    const restore = ['restore', file, scene.target.address, '--yes'];
+    expect(await startTrib(world(), restore).exited).toMatchObject({ code: 0 });
+    expect(await scene.target.call('DBSIZE')).toBe(80);
+  });
+
+  it('is put back if no file can be written, and the run fails', async () => {
+    const scene = await withoutStateFolder();
+    const full = vi.spyOn(SetAside.prototype, 'add').mockImplementation(() => writeFileSync('/', ''));
+    onTestFinished(() => full.mockRestore());
     const { code, text } = await scene.move([], 5, () => crashTarget(scene));
     expect([code, await scene.target.call('DBSIZE')], text).toEqual([1, 80]);
     expect(text).toMatch(/it can be back.*could not write their copies to a file/s);
