@@ -124,12 +124,16 @@ function firstMissing(parts: readonly string[], text: string): string | undefine
 }
 
 function inOneLine(text: string, varies: readonly RegExp[]): string {
-  return varies
-    .reduce((steady, pattern) => steady.replace(pattern, 'N'), text)
-    .replace(/\b[\da-f]{8}(?= +(?:master|replica)\b)/g, 'ID')
-    .replace(/\(about [\d.]+ \w+\)/g, '(about N kB)')
-    .replace(/^• Press p to pause.*/m, '')
-    .replace(/\s+/g, ' ')
-    .replace(/ (in|after) [\d.]+ m?s\b/g, ' $1 some time')
-    .trim();
+  return (
+    varies
+      .reduce((steady, pattern) => steady.replace(pattern, 'N'), text)
+      .replace(/\b[\da-f]{8}(?= +(?:master|replica)\b)/g, 'ID')
+      .replace(/\(about [\d.]+ \w+\)/g, '(about N kB)')
+      // A plan says how long it takes only on a machine that is slow enough.
+      .replace(/(?<=\(about N kB\)(?: to \S+)?) in \d+ to \d+ s/g, '')
+      .replace(/^• Press p to pause.*/m, '')
+      .replace(/\s+/g, ' ')
+      .replace(/ (in|after) [\d.]+ m?s\b/g, ' $1 some time')
+      .trim()
+  );
 }

@@ -18,7 +18,7 @@ export function normalise(text: string, ports: readonly number[], ids: ReadonlyM
     .split('\n')
     .filter(
       (line) =>
-        !/^\[WARNING\] (Replica|Clients|The bus port)|^\[NOTE\] (Throttling|The plan (moves|copies)|Replicas that are still|New masters accept)/.test(
+        !/^\[WARNING\] (Replica|Clients|The bus port)|^\[NOTE\] (\d+% done|Throttling|The plan (moves|copies)|Replicas that are still|New masters accept)/.test(
           line,
         ),
     )

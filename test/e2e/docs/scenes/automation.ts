@@ -66,7 +66,7 @@ export const automationScenes: Scenes = {
         files: { 'move.mjs': 'ts 1', 'keys.mjs': 'ts 2', 'plan.mjs': 'ts 3', 'apply.mjs': 'ts 4' },
         run: [
           'mkdir node_modules && ln -s "$PROJECT" node_modules/trib',
-          'test "$(node move.mjs)" = "true 100"',
+          'test "$(node move.mjs)" = "true 100 true"',
         ],
         before: [createCluster(addresses('127.0.0.1', 3, 7000))],
       },
