@@ -66,6 +66,9 @@ const findsEqual = ({ looksNewer }: Site): Exit[] => [
 
 const findsHottest = ({ engine }: Site): Exit[] => [/^redis-8\.[68]/.test(engine) ? 0 : [1, /--monitor/]];
 
+/** The nodes that are members after the last removal. */
+const remaining = [0, 1, 3, 4, 5];
+
 const reading: readonly Row[] = [
   row('check', 0, commands.check),
   row('info', 0, commands.info),
@@ -281,7 +284,16 @@ const membership: readonly Row[] = [
     0,
     line(`del-node CLUSTER #${replacement} --drain --yes`, hasRole(replacement, undefined)),
   ),
-  row('restart', 0, restartNodes, { restarts: ({ portOf }) => [0, 1, 3, 4, 5].map(portOf) }),
+  row(
+    'restart',
+    0,
+    // The user of an earlier row was never saved, so the restart would stop at the first node.
+    after(
+      ({ live }) => Promise.all(remaining.map((index) => live.call(index, 'ACL', 'DELUSER', 'shop'))),
+      restartNodes,
+    ),
+    { restarts: ({ portOf }) => remaining.map(portOf) },
+  ),
 ];
 
 export const table: readonly Row[] = [
