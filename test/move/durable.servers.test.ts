@@ -4,6 +4,7 @@ import { expect, it, onTestFinished } from 'vitest';
 import { withPause } from '../engine/account.shared.ts';
 import { Scene } from '../engine/scene.ts';
 import { tempDir } from '../helpers/data/temp-dirs.ts';
+import { expectDone } from '../helpers/programs/run.ts';
 import { describeOn, serversAnd } from '../helpers/servers/engines.ts';
 
 describeOn(serversAnd('redis-6.2'), (engine) => {
@@ -15,7 +16,12 @@ describeOn(serversAnd('redis-6.2'), (engine) => {
       durable: true,
       journalDir: tempDir(),
     });
-    expect([code, text]).toEqual([0, expect.stringMatching(/Put back \d+ keys/)]);
+    // The target may have saved an empty data set, and Redis 6 does not even show that it has started empty.
+    const [, file] = /trib restore (\S+\.rdb)/.exec(text) ?? [];
+    expect([code, text]).toEqual(
+      file === undefined ? [0, expect.stringMatching(/Put back \d+ keys/)] : [1, text],
+    );
+    if (file !== undefined) await expectDone('restore', file, scene.target.address, '--yes');
     expect(await scene.lostKeys()).toEqual([]);
   });
 });

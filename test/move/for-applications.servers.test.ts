@@ -40,7 +40,7 @@ describeOn(['redis-8.8', 'valkey-9'], (engine) => {
         `#!lua name=shop\nredis.register_function('price', function() return ${price} end)`,
       );
     await Promise.all([load(source, 1), load(target, 1)]);
-    expect(await move('--dry-run')).toContain('for atomic migrations');
+    expect(await move('--dry-run')).toContain('Causes at least 1 fork');
     await load(target, 2);
     const forced = await move('--dry-run', '--engine=atomic').catch(String);
     expect(new RegExp(`overwrites that of ${target.address}.*--allow-data-loss`, 's').test(forced)).toBe(

@@ -207,15 +207,15 @@ it(
     const { source, target } = scene;
     await protect(scene);
     await source.call('CONFIG', 'SET', 'cluster-node-timeout', 2000);
-    // That timeout allows 32 MB without a copy, and 21 MB with one.
+    // That timeout allows 32 MB.
     const key = scene.keyOf(0, 'large');
-    await source.send(Array.from({ length: 250 }, () => ['RPUSH', key, randomBytes(100_000)]));
+    await source.send(Array.from({ length: 400 }, () => ['RPUSH', key, randomBytes(100_000)]));
     const line = ['reshard', source.address, '--from', source.id, '--to', target.id, '--slots', '1', '--yes'];
     const { code, stdout, stderr } = await trib(line);
     expect([code, stdout + stderr]).toEqual([5, expect.stringMatching(/--roll-back.*--engine atomic/s)]);
     expect(await trib(['fix', source.address, '--roll-back', '--yes'])).toMatchObject({ code: 0 });
     expect(await trib([...line, '--engine', 'atomic'])).toMatchObject({ code: 0 });
-    expect([await target.call('LLEN', key), await scene.lostKeys()]).toEqual([250, []]);
+    expect([await target.call('LLEN', key), await scene.lostKeys()]).toEqual([400, []]);
   },
 );
 

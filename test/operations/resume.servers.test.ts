@@ -14,7 +14,8 @@ describeOnRedis7(
 
     /** Starts a reshard and interrupts it after the first keys have moved. */
     const interrupt = async (from: number, to: number, slots: number): Promise<void> => {
-      const words = [...reshardWords(from, to, slots), '--rate', '300'];
+      // Small batches keep few slots open, so that Ctrl-C leaves most of them.
+      const words = [...reshardWords(from, to, slots), '--rate', '100', '--pipeline', '1'];
       const program = startTrib(words, { env: { XDG_STATE_HOME: dir } });
       await until(async () => {
         const { jobs } = JSON.parse((await run('pace', seed, '--json')).stdout);

@@ -37,6 +37,7 @@ import { asLines } from '../../core/render.ts';
 import { unchanged } from '../../events/events.ts';
 import { nodesInPlan } from '../../plan/assess.ts';
 import { describeBarred } from '../../plan/hold-followers.ts';
+import type { RunningJob } from '../../plan/job-reports.ts';
 import type { Plan } from '../../plan/plan.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import { applyPlan, clustersOfPlan } from '../apply/command.ts';
@@ -203,11 +204,13 @@ async function forget(
   const setAside = savedPlans.setAsideFiles().filter((file) => !earlierFiles.includes(file));
   savedPlans.forgetJournalOf(nodes);
   for (const { file } of found) savedPlans.forget(file);
-  if (setAside.length > 0)
+  if (setAside.length > 0) {
+    warnOfRest(found, jobs, session);
     throw new TribError('failed', 'The plan is deleted, but its target has failed and may lack moved keys.', {
       reason: 'keys-in-doubt',
       hint: `Their copies are in ${setAside.join(' and ')}.`,
     });
+  }
   const deleted = found.map(({ plan }) => plan.operation);
   if (session.mode === 'human')
     session.print(
@@ -217,12 +220,17 @@ async function forget(
     writeResult(session, 'resume', { changed: deleted.length > 0, deleted });
   else session.print(`${JSON.stringify({ ok: true, changed: deleted.length > 0, deleted })}`);
   warnOfKept(savedPlans, session);
+  warnOfRest(found, jobs, session);
+}
+
+/** Warns of what deleting the plans does not end: a temporary setting, or a process that still runs. */
+function warnOfRest(found: readonly EarlierRun[], jobs: readonly RunningJob[], session: Session): void {
   for (const { plan, topology } of found) {
     const barred = topology && describeBarred(plan, topology);
     if (barred !== undefined) writeWarning(barred, session);
   }
   for (const { operation, host, pid } of jobs) {
-    if (!deleted.some((name) => name === operation)) continue;
+    if (!found.some(({ plan }) => plan.operation === operation)) continue;
     const text = `Process ${pid} on ${host} is still running trib ${operation}. Deleting a plan does not stop it: end that process.`;
     writeWarning(text, session);
   }

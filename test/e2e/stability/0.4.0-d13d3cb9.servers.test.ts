@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { trib } from '../../helpers/programs/run.ts';
 import { clusterIn, copyOf, ports, released, startKept, useSetUp } from './data.shared.ts';
-import { ask, expectMovedKeys, startNodes, upTo } from './moves.shared.ts';
+import { ask, expectMovedKeys, resumeAndRestore, startNodes, upTo } from './moves.shared.ts';
 
 useSetUp();
 
@@ -14,14 +14,12 @@ async function startCrashed(name: 'durable' | 'lost') {
   await startNodes(clusterIn(copy));
   const env = { XDG_STATE_HOME: join(copy, 'state') };
   const resume = (...flags: string[]) => trib(['resume', `127.0.0.1:${ports[0]}`, ...flags], { env });
-  return { resume, moves: join(copy, 'state/trib/moves') };
+  return { resume, env, moves: join(copy, 'state/trib/moves') };
 }
 
-it('resume puts back the keys of a durable move', async () => {
-  const { resume, moves } = await startCrashed('durable');
-  expect((await resume('--dry-run')).stdout).toMatch(/1\. put back 48 keys .* deleted can be among them/);
-  const { code, stdout, stderr } = await resume('--yes');
-  expect(code, stdout + stderr).toBe(0);
+it('resume recovers the keys of a durable move', async () => {
+  const { env, moves } = await startCrashed('durable');
+  await resumeAndRestore(env);
   expect(await ask(1, 'CLUSTER', 'NODES')).toMatch(/myself.* connected 0-3999 /);
   await expectMovedKeys();
   expect(existsSync(moves)).toBe(false);

@@ -7,7 +7,7 @@ import { expect, it, onTestFinished } from 'vitest';
 import { trib } from '../../helpers/programs/run.ts';
 import { startAlone } from '../../helpers/servers/clusters.ts';
 import { clusterIn, copyOf, dir, fieldsOf, output, ports, useSetUp } from './data.shared.ts';
-import { ask, expectMovedKeys, hideRestart, startStoppedMove } from './moves.shared.ts';
+import { ask, expectMovedKeys, hideRestart, resumeAndRestore, startStoppedMove } from './moves.shared.ts';
 
 useSetUp();
 
@@ -19,11 +19,12 @@ async function startStopped(name: 'durable' | 'lost' | 'open' | 'unsaved') {
   const resume = ['resume', `127.0.0.1:${ports[0]}`, '--yes'];
   return {
     copy,
+    env,
     apply: (file: string) => output(['apply', join(copyOf('0.5.0-bf9fffb/plans'), file), '--yes'], env),
-    async expectResumed(format: 'json' | 'events', hasRestarted = true) {
-      const printed = await output([...resume, `--${format}`], env);
+    async expectResumed(hasRestarted = true) {
+      const printed = await output([...resume, '--json'], env);
       // The recorded documents have the notes about a restart.
-      if (hasRestarted) await expectFields(`resume.${format}`, printed);
+      if (hasRestarted) await expectFields('resume.json', printed);
       else expect(JSON.parse(printed)).toSatisfy(({ ok, notes }) => ok === true && notes === undefined);
       expect(await ask(1, 'CLUSTER', 'NODES')).toMatch(/myself.* connected 0-3999 /);
       await expectMovedKeys();
@@ -38,9 +39,10 @@ async function startStopped(name: 'durable' | 'lost' | 'open' | 'unsaved') {
   };
 }
 
-it('resume puts back the keys of a durable move; the plans of a recovery then change no key', async () => {
-  const { expectResumed, apply } = await startStopped('durable');
-  await expectResumed('events');
+it('resume recovers the keys of a durable move; the plans of a recovery then change no key', async () => {
+  const { env, apply } = await startStopped('durable');
+  await resumeAndRestore(env);
+  await expectMovedKeys();
   for (const plan of ['put-back.json', 'delete-old-copies.json']) {
     await apply(plan);
     await expectMovedKeys();
@@ -54,12 +56,12 @@ it('resume tells of the keys that a move without copies has lost', async () => {
 it('resume finishes a move of which only trib was killed', async () => {
   const { copy, expectResumed } = await startStopped('open');
   await hideRestart(copy);
-  await expectResumed('json', false);
+  await expectResumed(false);
 });
 
 it('resume finishes it after a restart too; a plan with noSave then removes a node without BGSAVE', async () => {
   const { expectResumed, apply } = await startStopped('open');
-  await expectResumed('json');
+  await expectResumed();
   for (const index of [0, 1, 2]) await ask(index, 'CONFIG', 'RESETSTAT');
   await apply('del-node-no-save.json');
   for (const index of [0, 1, 2]) expect(await ask(index, 'INFO', 'commandstats')).not.toContain('bgsave');

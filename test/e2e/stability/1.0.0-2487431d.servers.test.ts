@@ -12,6 +12,7 @@ import {
   expectTenKeys,
   hideRestart,
   plansIn,
+  resumeAndRestore,
   slotsOf,
   startStoppedMove,
   startWithState,
@@ -21,7 +22,7 @@ useSetUp();
 
 const release = '1.0.0-2487431d';
 
-it('resume puts back the copies of a journal, at the rate that trib pace has set', async () => {
+it('resume recovers the copies of a journal, at the rate that trib pace has set', async () => {
   // The target has lost the keys that it had received, and the source has saved without them.
   const { state, moves, env } = await startStoppedMove(`${release}/copies`);
   const { plan } = JSON.parse(await output(['resume', at(0), '--dry-run', '--json'], env));
@@ -29,7 +30,7 @@ it('resume puts back the copies of a journal, at the rate that trib pace has set
   // At that rate, the move would take 13 s.
   const file = join(state, plansIn(state)[0] ?? '');
   writeFileSync(file, readFileSync(file, 'utf8').replace('"value": 10,', '"value": 5000,'));
-  await output(['resume', at(0), '--yes'], env);
+  await resumeAndRestore(env);
   expect(await slotsOf(1)).toBe('0-3999 5461-10922');
   await expectStrings();
   expect(existsSync(moves)).toBe(false);

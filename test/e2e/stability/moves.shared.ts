@@ -159,4 +159,5 @@ export async function resumeAndRestore(env: Record<string, string>): Promise<voi
   expect([code, restore[1]], stdout).toEqual([1, expect.stringContaining('not-put-back')]);
   await output([...restore, '--yes'], env);
   rmSync(restore[1] ?? '');
+  await output(['resume', at(0), '--yes', '--if-exists'], env);
 }
