@@ -46,7 +46,7 @@ describeOn(['redis-8.8', 'valkey-9'], (engine) => {
     expect(new RegExp(`overwrites that of ${target.address}.*--allow-data-loss`, 's').test(forced)).toBe(
       engine === 'redis-8.8',
     );
-    expect((await move('--yes')).includes('for atomic migrations')).toBe(engine === 'valkey-9');
+    expect((await move('--yes')).includes('Causes at least 1 fork')).toBe(engine === 'valkey-9');
     expect(await target.call('FCALL', 'price', 0)).toBe(2);
   });
 });

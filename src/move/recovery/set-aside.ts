@@ -1,6 +1,6 @@
 /** Keeps the copies that trib may neither put back nor destroy as an RDB file for the operator. */
 
-import { appendFileSync, mkdirSync, rmSync, truncateSync } from 'node:fs';
+import { appendFileSync, mkdirSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { timeAsInt64 } from '../../core/int64.ts';
 import { syncFolder } from '../../core/platform/files.ts';
@@ -17,6 +17,7 @@ export class SetAside {
   readonly #names = new Set<string>();
   /** The size of the file without its trailer. */
   #bytes = 0;
+  #version = 0;
 
   /** The first copy creates the file. */
   constructor(path: string) {
@@ -31,9 +32,13 @@ export class SetAside {
   add(database: number, copies: readonly KeyCopy[]): void {
     const idOf = ({ name }: KeyCopy): string => `${database} ${name.latin1Slice()}`;
     const added = copies.filter((one) => !this.#names.has(idOf(one)));
-    const payload = added[0]?.copy.payload;
-    if (payload === undefined) return;
-    const magic = this.count > 0 ? [] : [magicOf(payload.readUInt16LE(payload.length - DUMP_FOOTER_BYTES))];
+    if (added.length === 0) return;
+    // A server can write some types in a newer format than others, and the file must name the newest.
+    const version = added.reduce(
+      (newest, { copy }) => Math.max(newest, versionOf(copy.payload)),
+      this.#version,
+    );
+    const magic = this.count > 0 ? [] : [magicOf(version)];
     const entries = Buffer.concat([
       ...magic.map((text) => Buffer.from(text)),
       ...[Buffer.of(selectDatabase), lengthOf(database)],
@@ -42,12 +47,15 @@ export class SetAside {
     mkdirSync(dirname(this.path), { recursive: true, mode: 0o700 });
     try {
       this.#endWith(Buffer.concat([entries, trailer]));
+      if (this.count > 0 && version > this.#version)
+        writeFileSync(this.path, magicOf(version), { flag: 'r+' });
     } catch (error) {
       if (this.count === 0) rmSync(this.path, { force: true });
       else this.#endWith(trailer);
       throw error;
     }
     this.#bytes += entries.length;
+    this.#version = version;
     for (const one of added) this.#names.add(idOf(one));
   }
 
@@ -62,6 +70,10 @@ export class SetAside {
     // In a shared folder, a file that exists already could be somebody else's.
     appendFileSync(this.path, bytes, { mode: 0o600, flag: this.count > 0 ? 'a' : 'ax' });
   }
+}
+
+function versionOf(payload: Buffer): number {
+  return payload.readUInt16LE(payload.length - DUMP_FOOTER_BYTES);
 }
 
 /** A DUMP payload is the type and value of an RDB entry, followed by the RDB version and a checksum. */

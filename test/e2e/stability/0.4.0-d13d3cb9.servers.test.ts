@@ -1,5 +1,5 @@
 /** The files of commit d13d3cb9 (0.4.0). */
-import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { trib } from '../../helpers/programs/run.ts';
@@ -14,15 +14,14 @@ async function startCrashed(name: 'durable' | 'lost') {
   await startNodes(clusterIn(copy));
   const env = { XDG_STATE_HOME: join(copy, 'state') };
   const resume = (...flags: string[]) => trib(['resume', `127.0.0.1:${ports[0]}`, ...flags], { env });
-  return { resume, env, moves: join(copy, 'state/trib/moves') };
+  return { resume, env };
 }
 
 it('resume recovers the keys of a durable move', async () => {
-  const { env, moves } = await startCrashed('durable');
+  const { env } = await startCrashed('durable');
   await resumeAndRestore(env);
   expect(await ask(1, 'CLUSTER', 'NODES')).toMatch(/myself.* connected 0-3999 /);
   await expectMovedKeys();
-  expect(existsSync(moves)).toBe(false);
 });
 
 it('resume tells of the keys that a move without copies has lost', async () => {

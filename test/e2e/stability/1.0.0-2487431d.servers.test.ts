@@ -1,5 +1,5 @@
 /** The files of commit 2487431d (1.0.0). */
-import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { trib } from '../../helpers/programs/run.ts';
@@ -24,7 +24,7 @@ const release = '1.0.0-2487431d';
 
 it('resume recovers the copies of a journal, at the rate that trib pace has set', async () => {
   // The target has lost the keys that it had received, and the source has saved without them.
-  const { state, moves, env } = await startStoppedMove(`${release}/copies`);
+  const { state, env } = await startStoppedMove(`${release}/copies`);
   const { plan } = JSON.parse(await output(['resume', at(0), '--dry-run', '--json'], env));
   expect(plan.options.keysPerSecond).toBe(10);
   // At that rate, the move would take 13 s.
@@ -33,7 +33,6 @@ it('resume recovers the copies of a journal, at the rate that trib pace has set'
   await resumeAndRestore(env);
   expect(await slotsOf(1)).toBe('0-3999 5461-10922');
   await expectStrings();
-  expect(existsSync(moves)).toBe(false);
 });
 
 it('a reshard is refused with the advice of a saved loss, until resume has confirmed it', async () => {

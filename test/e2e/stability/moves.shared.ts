@@ -1,7 +1,7 @@
 /** Starts and reads the clusters in which an earlier version has left an unfinished move. */
 
-import { existsSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { existsSync, readdirSync, readFileSync, renameSync, rmdirSync, rmSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import { Cluster, Redis } from 'ioredis';
 import { expect, onTestFinished } from 'vitest';
 import { parseInfo } from '../../../src/protocol/text/info.ts';
@@ -160,4 +160,7 @@ export async function resumeAndRestore(env: Record<string, string>): Promise<voi
   await output([...restore, '--yes'], env);
   rmSync(restore[1] ?? '');
   await output(['resume', at(0), '--yes', '--if-exists'], env);
+  // This fails if any other file of the move is left.
+  const folder = dirname(restore[1] ?? '');
+  if (existsSync(folder)) rmdirSync(folder);
 }
