@@ -2,6 +2,7 @@
 
 import { rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
+import { dirname } from 'node:path';
 import { ReplyError } from '../../client/command.ts';
 import { advice, say, type Text } from '../../core/advice.ts';
 import { counted } from '../../core/counted.ts';
@@ -24,6 +25,9 @@ type Restoring = Pick<MoveContext, 'journal' | 'clock' | 'random' | 'emit'>;
 
 /** There is a file for each, because only absent keys can be restored. */
 type Kind = 'absent' | 'present';
+
+const inTemporaryFolder =
+  ' That folder is temporary, so keep this container or machine until you have decided.';
 
 /** Says where the copies would go, for a plan. `hasRoom`: the state folder can take a file with all of them. */
 export function foreseeCopies(hasRoom: boolean): UseCopies {
@@ -104,7 +108,7 @@ export class Restorer {
     return Array.from(this.#files, ([kind, { count, path }]) =>
       kind === 'present'
         ? `${counted(count, 'moved key was', 'moved keys were')} not put back, because clients may have created them anew. Their contents at the time of the move are in ${path}: load it into a spare server to compare, and then delete it.`
-        : say`${counted(count, 'absent key was', 'absent keys were')} not put back, because clients may have deleted them; their copies are in ${path}. Delete that file only if ${nameOfRef(attempt.target)} was shut down cleanly and has loaded its files, and otherwise restore it: ${advice`trib restore ${path} ${master}`}`,
+        : say`${counted(count, 'absent key was', 'absent keys were')} not put back, because clients may have deleted them; their copies are in ${path}.${dirname(path) === this.#context.journal.folder?.dir ? '' : inTemporaryFolder} Delete that file only if ${nameOfRef(attempt.target)} was shut down cleanly and has loaded its files, and otherwise restore it: ${advice`trib restore ${path} ${master}`}`,
     );
   }
 

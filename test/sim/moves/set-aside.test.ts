@@ -132,6 +132,7 @@ describe('A key whose loss no server proves', () => {
     const { code, text } = await scene.move([], 5, () => crashTarget(scene));
     const [, file = ''] = printedRestore.exec(text) ?? [];
     expect([code, dirname(file), statSync(file).mode & 0o777], text).toEqual([1, world().dir, 0o600]);
+    expect(text).toContain('That folder is temporary');
     expect(await scene.target.call('DBSIZE')).toBeLessThan(80);
     const restore = ['restore', file, scene.target.address, '--yes'];
     expect(await startTrib(world(), restore).exited).toMatchObject({ code: 0 });
