@@ -18,6 +18,12 @@ const exceptions: readonly (readonly [file: string, code: string, why: string])[
   ['cli/usage/usage-error.ts', "'Unexpected argument'", 'an error of oclif'],
   ['cli/usage/usage-error.ts', 'stripVTControlCharacters', 'errors of oclif'],
   ['cli/access/missing-host.ts', 'named', 'an address, to quote it as it was typed'],
+  ['cli/views/terminal/text.ts', 'plainText', 'any words, to break lines between them'],
+  [
+    'operations/watch/problems.ts',
+    'plainText(piece)',
+    'the punctuation after a command, to put that on its own line',
+  ],
   ['core/schema.ts', '', 'errors of JSON.parse'],
 ];
 

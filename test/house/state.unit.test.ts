@@ -13,7 +13,7 @@ const filesWith = (pattern: RegExp): string[] =>
 const change = String.raw`(?:\.(?:add|set|delete|clear)\(| (?:\|\||\?\?)?= )`;
 
 it('keeps in the directory only what discovery finds', () => {
-  const code = readFileSync(`${src}/client/directory.ts`, 'utf8');
+  const code = readFileSync(`${src}/client/directory.ts`, 'utf8').split('export class')[1] ?? '';
   const fields = Array.from(code.matchAll(/^ {2}(?:readonly )?(\w+)(?: =|:) /gm), ([, name]) => name);
   expect(fields, 'What a run learns belongs in context/learned.ts').toEqual([
     'runIds',
