@@ -29,7 +29,10 @@ describe('One budget serves the whole run', () => {
     const budget = new CopyBudget({ slots: new SlotSet(), diskBytes: 1000 });
     const recordings = attempts.map((attempt) => ({ attempt, slots: new Map() }));
     for (const recording of recordings) budget.begin(recording);
-    const [last, context] = [attempts.at(-1) as MoveAttempt, { journal } as unknown as MoveContext];
+    const [last, context] = [
+      attempts.at(-1) as MoveAttempt,
+      { journal, options: {} } as unknown as MoveContext,
+    ];
     return { budget, recordings, last, context };
   }
 
