@@ -60,7 +60,7 @@ export function inTier<const Case extends TestEngine | readonly TestEngine[]>(
 }
 
 /** The releases between the oldest and the newest of these, which `npm run test:all` leaves out without --all-releases. */
-function releasesInBetween(cases: readonly (TestEngine | readonly TestEngine[])[]): TestEngine[] {
+export function releasesInBetween(cases: readonly (TestEngine | readonly TestEngine[])[]): TestEngine[] {
   if (process.env['TRIB_OLDEST_AND_NEWEST'] === undefined || selectedEngines !== undefined) return [];
   return knownServers.filter((server) => cases.includes(server)).slice(1, -1);
 }

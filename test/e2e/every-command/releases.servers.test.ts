@@ -2,6 +2,7 @@
  * Runs every command that connects on each release, on a cluster with data and applications.
  * `.ci/run` takes three releases, and `npm run test:long -- patches` takes early patch levels instead.
  */
+
 import { describe, expect, inject, it, type TestContext } from 'vitest';
 import {
   allServers,
@@ -11,6 +12,7 @@ import {
   type RealServer,
   titleOf,
 } from '../../helpers/servers/engines.ts';
+import { releasesInBetween } from '../../tiers/needs.ts';
 import { addAdministrator, furtherRules } from './administrator.ts';
 import { refusedRows, runBehindHostedService } from './hosted.ts';
 import { runRow } from './row.ts';
@@ -48,8 +50,9 @@ for (let lane = 0; lane < lanes; lane++)
       // A release takes about four minutes, and over ten on a slow machine beside other test files.
       const options = { ...needs(engine), timeout: 1_200_000, concurrent: false };
       const rule = furtherRules[engine];
-      if (rule === undefined) it(`on ${titleOf(engine)}`, options, (test) => runTable(engine, test));
-      else
+      const runs = !releasesInBetween(servers).includes(engine);
+      if (runs && rule === undefined) it(`on ${titleOf(engine)}`, options, (test) => runTable(engine, test));
+      else if (runs && rule !== undefined)
         it(`on ${titleOf(engine)}, as the documented administrator`, options, (test) =>
           runTable(engine, test, (site) => addAdministrator(site, rule)),
         );
