@@ -20,6 +20,9 @@ export async function atomicRows(): Promise<Row[]> {
   return [
     withoutGoal(rowOf('atomic reshard of 4096 slots x 73 keys of 100 B', await pairTimes(small))),
     withoutGoal(
+      rowOf('the same with save points, where trib keeps copies by default', await pairTimes(small, true)),
+    ),
+    withoutGoal(
       rowOf('atomic rebalance from three to six masters, 300,000 keys of 100 B', await rebalanceTimes()),
     ),
   ];
@@ -40,8 +43,9 @@ function withoutGoal(row: Row): Row {
 }
 
 /** Moves the same slots back and forth between two masters. */
-async function pairTimes(filling: typeof small): Promise<Times> {
-  const servers = await twoMasters();
+async function pairTimes(filling: typeof small, isDefault = false): Promise<Times> {
+  const servers = await twoMasters(isDefault ? '3600 1' : '');
+  const flags = isDefault ? [] : ['--engine', 'atomic'];
   try {
     const [seed = ''] = servers.addresses;
     let [from = '', to = ''] = await idsOf(servers);
@@ -55,7 +59,7 @@ async function pairTimes(filling: typeof small): Promise<Times> {
         isOurs
           ? timeCommand(process.execPath, [
               ...['bin/run.js', 'reshard', seed, '--from', from, '--to', to],
-              ...['--slots', slots, '--engine', 'atomic', '--yes'],
+              ...['--slots', slots, ...flags, '--yes'],
             ])
           : timeCommand(valkeyCli, [
               ...['--cluster', 'reshard', seed, '--cluster-from', from, '--cluster-to', to],
@@ -72,8 +76,8 @@ async function pairTimes(filling: typeof small): Promise<Times> {
   }
 }
 
-async function twoMasters(): Promise<Servers> {
-  const servers = await startServers(['valkey-9', 'valkey-9']);
+async function twoMasters(save: string): Promise<Servers> {
+  const servers = await startServers(['valkey-9', 'valkey-9'], { directives: [['save', save]] });
   timeCommand(valkeyCli, ['--cluster', 'create', ...servers.addresses, '--cluster-yes']);
   await untilOk(servers);
   return servers;
