@@ -63,10 +63,28 @@ export function balance(
   loads: SlotLoads | undefined,
   hotFirst = false,
 ): Balance {
+  if (hotFirst) return balanceBy('hot slots', weighted, thresholdPercent, loads);
+  const byRanges = balanceBy('ranges', weighted, thresholdPercent, loads);
+  const countOff = ({ shares }: Balance): number => shares.filter(({ isOff }) => isOff).length;
+  if (loads === undefined || countOff(byRanges) === 0) return byRanges;
+  // Ranges of light slots can fill the only master that had room for a heavy one.
+  const heavyFirst = balanceBy('heavy slots', weighted, thresholdPercent, loads);
+  return countOff(heavyFirst) < countOff(byRanges) ? heavyFirst : byRanges;
+}
+
+/** What is handed out first. Ranges of slots follow in any case. */
+type First = 'ranges' | 'hot slots' | 'heavy slots';
+
+function balanceBy(
+  first: First,
+  weighted: readonly Weighted[],
+  thresholdPercent: number,
+  loads: SlotLoads | undefined,
+): Balance {
   // Without any load, only the number of slots can be balanced.
   const byLoad = loads !== undefined && Array.from(loads).some((load) => load > 0) ? loads : undefined;
   const holders =
-    byLoad === undefined ? holdersBySlots(weighted) : holdersByLoad(weighted, byLoad, !hotFirst);
+    byLoad === undefined ? holdersBySlots(weighted) : holdersByLoad(weighted, byLoad, first !== 'hot slots');
   assignRoles(holders);
   const drains = holders.some(({ weight, own }) => weight === 0 && own.size > 0);
   const isNeeded =
@@ -77,7 +95,7 @@ export function balance(
     ? []
     : byLoad === undefined
       ? transferSlots(holders)
-      : transferLoad(holders, byLoad, thresholdPercent, hotFirst);
+      : transferLoad(holders, byLoad, thresholdPercent, first);
   const shares = holders.map((holder) => ({
     node: holder.node,
     weight: holder.weight,
@@ -185,11 +203,12 @@ function transferLoad(
   all: readonly Holder[],
   loads: SlotLoads,
   thresholdPercent: number,
-  hotFirst: boolean,
+  first: First,
 ): Transfer[] {
+  const hotFirst = first === 'hot slots';
   const transfers = new Transfers(loads);
   const share = thresholdPercent / 100;
-  const bounds = (holder: Holder): { low: number; high: number } => ({
+  const bounds: Bounds = (holder) => ({
     low: Math.min(holder.expected / (1 + share), holder.expected - 1 + tolerance),
     high:
       share >= 1
@@ -201,6 +220,7 @@ function transferLoad(
   };
   moveOpenSlots(all, transfers);
   for (const holder of all) if (holder.weight === 0) drain(holder, all, transfers, loads);
+  if (first === 'heavy slots') moveHeavySlots(all, transfers, loads, bounds);
   if (hotFirst) {
     moveHotSlots(
       all.filter(({ role, weight }) => role === 'gives' && weight > 0),
@@ -230,11 +250,33 @@ function transferLoad(
   return transfers.all();
 }
 
-/** Reduces `due` to what brings every master within the bounds. */
-function limitToNeed(
+/** The least and the most load that a master may have within the threshold. */
+type Bounds = (holder: Holder) => { readonly low: number; readonly high: number };
+
+/** A slot is heavy if it has at least this part of its master's share. */
+const heavyPart = 1 / 50;
+
+/** Gives each heavy slot, the heaviest first, to the master that lacks most, if neither then passes its bound. */
+function moveHeavySlots(
   holders: readonly Holder[],
-  bounds: (holder: Holder) => { readonly low: number; readonly high: number },
+  transfers: Transfers,
+  loads: SlotLoads,
+  bounds: Bounds,
 ): void {
+  const heavy = givers(holders)
+    .flatMap((source) => [...source.own].map((slot) => ({ source, slot, load: loadOf(loads, slot) })))
+    .filter(({ source, load }) => load >= source.expected * heavyPart)
+    .sort((a, b) => b.load - a.load);
+  for (const { source, slot, load } of heavy) {
+    const [target] = takers(holders);
+    if (target === undefined) return;
+    if (source.load - load >= bounds(source).low && target.load + load <= bounds(target).high)
+      transfers.move(source, target, [slot]);
+  }
+}
+
+/** Reduces `due` to what brings every master within the bounds. */
+function limitToNeed(holders: readonly Holder[], bounds: Bounds): void {
   const need = (holder: Holder): number =>
     holder.due > 0
       ? Math.max(0, holder.load - bounds(holder).high)

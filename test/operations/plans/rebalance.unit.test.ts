@@ -256,6 +256,18 @@ describe('For random clusters', () => {
     expect(Math.abs(first - third)).toBeLessThan(350);
   });
 
+  it('a heavy slot goes to the only master that has room for it, as after a stop', () => {
+    const keys = Array.from({ length: SLOT_COUNT }, (_, slot): number =>
+      slot < 5461 && slot % 8 === 0 ? 1 : 0,
+    );
+    [keys[1100], keys[1101]] = [680, 680];
+    const topology = clusterOf(mastersWith('1056-5460', '0-1055 10923-16383', '5461-10922'));
+    const made = plan(topology, { by: 'keys' }, keys);
+    expectSound(topology, made);
+    expect(made.shares.map(({ before }) => before)).toEqual([1911, 132, 0]);
+    expect(made.shares.map(({ isOff }) => isOff)).toEqual([false, false, false]);
+  });
+
   it('keys come within the threshold if slots are light, and otherwise no master gets fuller than the fullest was', async () => {
     const loads = fc.record({
       lightest: fc.integer({ min: 0, max: 3 }),
