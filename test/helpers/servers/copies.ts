@@ -32,7 +32,9 @@ export async function countCopies(live: LiveCluster): Promise<CopyCounter> {
     sample: async () => void (await total()),
     async expect(fullSyncs, output) {
       const named = (noun: string): number =>
-        Number(new RegExp(`The plan causes (?:up to |at least )?(\\d+) ${noun}`).exec(output)?.[1] ?? 0);
+        Number(
+          new RegExp(`(?:The plan c|C)auses (?:up to |at least )?(\\d+) ${noun}`).exec(output)?.[1] ?? 0,
+        );
       const [syncs, forks] = await total();
       expect({ named: named('full sync'), served: syncs - syncsBefore }).toEqual({
         named: fullSyncs,

@@ -83,7 +83,9 @@ for (const [from, to] of [
           await onAll(fresh.members, 'CONFIG', 'SET', 'rdb-key-save-delay', '400000');
         }
         if (words[0] === 'sync') await onAll(fresh.members, 'CONFIG', 'SET', 'appendonly', 'yes');
-        if (words.length > 0) expect(await expectDone(...words, '--yes')).toContain('does not start again');
+        // The main file has the line of the user, so a rewrite cannot repeat it.
+        if (words.length > 0)
+          expect(await expectDone(...words, '--yes')).not.toContain('does not start again');
         await restart();
         expect(await onAll([fresh.member(0), fresh.member(1)], 'DBSIZE')).toEqual(['1', '1']);
         expect(await valuesOf(fresh.members, 'min-replicas-to-write')).toEqual(['0']);
