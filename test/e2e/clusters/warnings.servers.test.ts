@@ -67,7 +67,7 @@ describe('a move', () => {
   it('says beforehand that it takes away a master', async () => {
     const live = await ending(startCluster(3, { engine: 'bundled' }));
     const [a, b, c] = live.addresses;
-    expect(await succeed(`reshard ${a} --from ${c} --to ${b} --slots 10000`)).toMatch(
+    expect(await succeed(`reshard ${a} --from ${c} --to ${b} --slots 5461`)).toMatch(
       /will become a replica.*Only 2 masters will have slots.*Moving slot \d+ from [\d.]+:/s,
     );
   });

@@ -8,7 +8,7 @@ import { clusterOf, idOf } from '../../helpers/fakes/views.ts';
 import { request } from './reshard.shared.ts';
 
 describe('planReshard', () => {
-  it('moves only slots of the sources, each once, and as many as requested or as they have', async () => {
+  it('moves only slots of the sources, each once, and as many as requested, or refuses', async () => {
     const cluster = fc
       .array(fc.integer({ min: 0, max: 16383 }), { minLength: 2, maxLength: 9 })
       .map((cuts) => [...new Set([0, ...cuts])].sort((a, b) => a - b))
@@ -21,7 +21,10 @@ describe('planReshard', () => {
       );
     await forAll([cluster, fc.integer({ min: 1, max: 16384 })], { numRuns: 60 }, (members, slots) => {
       const topology = clusterOf(members);
-      const plan = planReshard(topology, request(1, slots));
+      const ofTarget = nodeById(topology, idOf(1))?.slotCount ?? 0;
+      const make = () => planReshard(topology, request(1, slots));
+      if (slots > 16384 - ofTarget) return expect(make).toThrow(`only ${16384 - ofTarget} slot`);
+      const plan = make();
       const seen = new SlotSet();
       for (const step of plan.steps) {
         if (step.kind !== 'move-slots') continue;
@@ -30,8 +33,7 @@ describe('planReshard', () => {
         expect(moved.filter((slot) => !owned.has(slot))).toEqual([]);
         expect(moved.filter((slot) => !seen.add(slot))).toEqual([]);
       }
-      const ofTarget = nodeById(topology, idOf(1))?.slotCount ?? 0;
-      expect(seen.size).toBe(Math.min(slots, 16384 - ofTarget));
+      expect(seen.size).toBe(slots);
       expect(seen.size).toBe(countMovedSlots(plan));
     });
   });
