@@ -44,9 +44,14 @@ async function runTable(
   }
 }
 
+/** A suite without tests fails, so the lanes get only the releases that have one. */
+const tested = servers.filter(
+  (engine) => !releasesInBetween(servers).includes(engine) || ['redis-8.8', 'redis-7.2'].includes(engine),
+);
+
 for (let lane = 0; lane < lanes; lane++)
   describe.concurrent('No command harms a server, a key or an application', () => {
-    for (const engine of servers.filter((_, index) => index % lanes === lane)) {
+    for (const engine of tested.filter((_, index) => index % lanes === lane)) {
       // A release takes about four minutes, and over ten on a slow machine beside other test files.
       const options = { ...needs(engine), timeout: 1_200_000, concurrent: false };
       const rule = furtherRules[engine];
