@@ -155,7 +155,7 @@ export function steady(
   }
   return shown
     .replace(/\d+ keys? \(about .*?\)/g, 'N keys (about N kB)')
-    .replace(/(?<=kB\)(?: to \S+)?)\s+in\s+\d+\s+to\s+\d+\s+s$/gm, '')
+    .replace(/(?<=kB\)(?: to \S+)?)\s+in(?:\s+(?:roughly|to|\d+|s|min))+$/gm, '')
     .replace(/(?<=^ +trib reshard \S+ --range )[\d,-]+/gm, 'SLOTS')
     .replace(/\d+ min \d+ s\b|\b[\d.]+ s\b/g, '0.0 s')
     .replace(/^. ([█░]+) +(\d+%.*)$/gm, (_, bar: string, words: string) => {
