@@ -2,8 +2,9 @@
  * Balances masters by weight: decides which master gives which slots to which other. Pure.
  *
  * By slots it does what redis-cli does: every master gets its rounded share, computed in single precision. By keys or
- * memory it moves no more than necessary to be within the threshold. By processor time or traffic it moves hot slots
- * first. No master both gives and takes. Source: redis-cli.c clusterManagerCommandRebalance.
+ * memory it moves no more than necessary to be within the threshold, and starts with the heavy slots if that brings more
+ * masters within it. By processor time or traffic it moves hot slots first. No master both gives and takes.
+ * Source: redis-cli.c clusterManagerCommandRebalance.
  */
 
 import type { ClusterNode } from '../cluster/model/topology.ts';

@@ -268,6 +268,12 @@ describe('For random clusters', () => {
     expect(made.shares.map(({ isOff }) => isOff)).toEqual([false, false, false]);
   });
 
+  it('a heavy slot stays if no master has room for it', () => {
+    const keys = new Array(SLOT_COUNT).fill(0);
+    [keys[0], keys[1], keys[6000], keys[12_000]] = [600, 600, 500, 500];
+    expect(plan(clusterOf(threeMasters), { by: 'keys' }, keys).steps).toEqual([]);
+  });
+
   it('keys come within the threshold if slots are light, and otherwise no master gets fuller than the fullest was', async () => {
     const loads = fc.record({
       lightest: fc.integer({ min: 0, max: 3 }),
