@@ -15,12 +15,13 @@ import { surviveHangup } from './cli/process/interrupts.ts';
 import { exitAfterOutput, guardStreams } from './cli/process/standard-streams.ts';
 import { modeOfWords } from './cli/session.ts';
 import { commandFirst, meantCommands, phraseHint } from './cli/usage/habits.ts';
-import { advice, asAlternative, joinText, say } from './core/advice.ts';
+import { advice, asAlternative } from './core/advice.ts';
 import { exitCodes, TribError } from './core/errors.ts';
 import { reasonOf } from './core/file-errors.ts';
 import { limits } from './core/limits.ts';
 import { readLimited } from './core/read-limited.ts';
 import { hideSecrets, quotedInput } from './core/secrets.ts';
+import { joinText, say } from './core/text.ts';
 import { commands } from './operations/index.ts';
 
 export { commands };

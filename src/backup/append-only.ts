@@ -6,12 +6,12 @@
 import { readdir, stat } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { ifThrown } from '../client/command.ts';
-import { joinText, say, scriptLines, type Text } from '../core/advice.ts';
 import { TribError } from '../core/errors.ts';
 import { ifSystemError } from '../core/expected-errors.ts';
 import { codeOf, reasonOf } from '../core/file-errors.ts';
 import { limits } from '../core/limits.ts';
 import { readLimited } from '../core/read-limited.ts';
+import { joinText, say, type Text, verbatim } from '../core/text.ts';
 import { RdbError } from '../protocol/rdb/errors.ts';
 import { splitArgs } from '../protocol/resp/split-args.ts';
 import { contentsOfFile, printCommand, readBytesAt } from './file-contents.ts';
@@ -162,7 +162,7 @@ async function howToConvert(parts: readonly string[]): Promise<Text> {
   const mode = needsCluster ? ' --cluster-enabled yes --bind 127.0.0.1 --cluster-port 29999' : '';
   return joinText([
     'To convert the AOF, run this with the server and modules that wrote it:',
-    ...scriptLines(
+    verbatim(
       `d=$(mktemp -d) && mkdir "$d/aof" && ${printCommand(parts)} > "$d/aof/appendonly.aof" && {`,
       `  redis-server --dir "$d/aof" --appendonly yes --port 0 --unixsocket "$d/s" --save ""${mode} &`,
       '  while sleep 1 && kill -0 $! && ! redis-cli -s "$d/s" save | grep -x OK; do :; done',

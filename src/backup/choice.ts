@@ -3,6 +3,7 @@
 import type { NodeClient } from '../client/node-client.ts';
 import { TribError } from '../core/errors.ts';
 import type { Selection } from '../core/selection.ts';
+import { say } from '../core/text.ts';
 import type { RdbKey } from '../protocol/rdb/scanner.ts';
 import type { SlotRange } from '../protocol/slots/slot-set.ts';
 import type { DatabaseKeys } from '../protocol/text/info.ts';
@@ -72,7 +73,7 @@ export class Choice {
       this.#byDatabase.size > 0
         ? [this.scope.describe(), 'Choose other keys.']
         : ['keys', 'Use a file that a node saved while it had the keys of these slots.'];
-    throw new TribError('usage', `${path} has no ${keys} in slots ${slotsInBrief(ranges)}.`, {
+    throw new TribError('usage', say`${path} has no ${keys} in slots ${slotsInBrief(ranges)}.`, {
       hint: `Nothing was restored. ${remedy}`,
     });
   }

@@ -1,8 +1,8 @@
 /** Collects the pairs of files that cannot be restored together, and builds the error that names them. Pure. */
 
 import { basename } from 'node:path';
-import { joinText } from '../core/advice.ts';
 import type { TribError } from '../core/errors.ts';
+import { joinText } from '../core/text.ts';
 import { mixedFiles } from './coverage.ts';
 import { withRestAsList } from './many-files.ts';
 import type { Origin } from './validate.ts';

@@ -1,9 +1,11 @@
 /** Checks that the files of a folder are those of one backup, and cover every slot exactly once. Pure. */
 
-import { joinText, orWithFlag, type Text } from '../core/advice.ts';
+import { orWithFlag } from '../core/advice.ts';
 import { TribError } from '../core/errors.ts';
+import { joinText, say, type Text } from '../core/text.ts';
 import { SLOT_COUNT } from '../protocol/slots/key-slot.ts';
-import { formatRanges, type SlotRange, SlotSet } from '../protocol/slots/slot-set.ts';
+import { type SlotRange, SlotSet, slotList } from '../protocol/slots/slot-set.ts';
+import { mention } from '../protocol/text/addresses.ts';
 import type { Description, SavedShard } from './description.ts';
 import { withRestAsList } from './many-files.ts';
 
@@ -19,7 +21,7 @@ export function checkCoverage(
   names: readonly string[],
   partial: boolean,
   wanted = new SlotSet().complement(),
-): string[] {
+): Text[] {
   const stranger = names.find((name) => !shards.some((shard) => shard.name === name));
   if (stranger !== undefined)
     throw mixedFiles(`${stranger} in ${dir} is not a file of the backup that ${source} describes.`);
@@ -29,12 +31,12 @@ export function checkCoverage(
   const gaps = [
     ...absent.map(
       ({ name, master, slots }) =>
-        `The backup lacks ${name}, the file of ${master} with slots ${slotsInBrief(slots)}.`,
+        say`The backup lacks ${name}, the file of ${mention(master)} with slots ${slotsInBrief(slots)}.`,
     ),
-    ...(unowned.length > 0 ? [`The backup has no file for slots ${slotsInBrief(unowned)}.`] : []),
+    ...(unowned.length > 0 ? [say`The backup has no file for slots ${slotsInBrief(unowned)}.`] : []),
     ...(open.length > 0
       ? [
-          `Slots ${slotsInBrief(open)} were moving during the backup, so some of their keys may be in no file.`,
+          say`Slots ${slotsInBrief(open)} were moving during the backup, so some of their keys may be in no file.`,
         ]
       : []),
   ];
@@ -80,8 +82,8 @@ function unownedSlots(shards: readonly SavedShard[], source: string): SlotRange[
 }
 
 /** "0-5460,5462". The ranges may overlap and be in any order. */
-export function slotsInBrief(slots: readonly SlotRange[]): string {
+export function slotsInBrief(slots: readonly SlotRange[]): Text {
   const ranges = SlotSet.fromRanges(slots).ranges();
   const more = ranges.length - maxRangesShown;
-  return formatRanges(ranges.slice(0, maxRangesShown), ',') + (more > 0 ? ` and ${more} more ranges` : '');
+  return say`${slotList(ranges.slice(0, maxRangesShown))}${more > 0 ? ` and ${more} more ranges` : ''}`;
 }

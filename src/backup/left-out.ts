@@ -9,9 +9,9 @@ import {
   namesOfIndexes,
   warningOfGap,
 } from '../cluster/checks/search-indexes.ts';
-import type { Text } from '../core/advice.ts';
 import { groupBy } from '../core/collections.ts';
 import { counted } from '../core/counted.ts';
+import type { Text } from '../core/text.ts';
 import type { FoundFile } from '../plan/steps/restore-files.ts';
 import { DICTIONARY_TYPE, knownModules } from '../protocol/modules/known.ts';
 import { askModuleHost } from '../survey/search-indexes.ts';

@@ -1,9 +1,11 @@
 /** Finds the RDB files to restore in the folder or file that the operator names. */
+
 import { readdir } from 'node:fs/promises';
 import { basename, dirname, join, resolve } from 'node:path';
 import { TribError } from '../core/errors.ts';
 import { reasonOf } from '../core/file-errors.ts';
 import { foreign } from '../core/secrets.ts';
+import { say, type Text } from '../core/text.ts';
 import { MANIFEST_FILE, masterIdOfFile, NODES_FILE, PART_SUFFIX } from '../plan/backup-manifest.ts';
 import { type SlotRange, SlotSet } from '../protocol/slots/slot-set.ts';
 import {
@@ -33,7 +35,7 @@ export interface ListedFile {
 export interface Listing {
   readonly files: readonly ListedFile[];
   /** What the files lack together, or what is unknown about that. */
-  readonly warnings: readonly string[];
+  readonly warnings: readonly Text[];
   /** The files are all those of a folder with backup.json or nodes.json. */
   readonly isDescribed?: true;
   /** Keys of other slots are ignored. */
@@ -114,10 +116,10 @@ async function listNamed(file: string): Promise<Listing> {
   const described = await describedFile(file);
   if (described === undefined) return withUnknownSlots([await listSingle(file)]);
   const slots = slotsInBrief(described.slots ?? []);
-  const share = slots === '' ? 'which had no slots' : `with slots ${slots}`;
+  const share = slots === '' ? 'which had no slots' : say`with slots ${slots}`;
   return {
     files: [described],
-    warnings: [`${basename(file)} is the file of one master of a backup, ${share}.`],
+    warnings: [say`${basename(file)} is the file of one master of a backup, ${share}.`],
   };
 }
 

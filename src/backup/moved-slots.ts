@@ -4,9 +4,10 @@
  */
 
 import { basename } from 'node:path';
-import { joinText, orWithFlag, type Text } from '../core/advice.ts';
+import { orWithFlag } from '../core/advice.ts';
 import { counted } from '../core/counted.ts';
 import { TribError } from '../core/errors.ts';
+import { joinText, say, type Text } from '../core/text.ts';
 import { NODES_FILE } from '../plan/backup-manifest.ts';
 import { SlotSet } from '../protocol/slots/slot-set.ts';
 import { slotsInBrief } from './coverage.ts';
@@ -43,14 +44,14 @@ export function checkStrayKeys(files: readonly CountedFile[], partial: boolean):
 function signIn(
   { file, slots = [], own, stray }: CountedFile,
   all: readonly CountedFile[],
-): string | undefined {
+): Text | undefined {
   if (stray.size === 0) return undefined;
   if (own.size === 0 && slots.length > 0)
-    return `All keys of ${basename(file)} are outside its slots ${slotsInBrief(slots)}.`;
+    return say`All keys of ${basename(file)} are outside its slots ${slotsInBrief(slots)}.`;
   const alone = [...stray].filter(([slot]) => !all.some((other) => other.own.has(slot)));
   const keys = alone.reduce((sum, [, count]) => sum + count, 0);
   if (keys <= maxLeftovers) return undefined;
   const where = slotsInBrief(new SlotSet(alone.map(([slot]) => slot)).ranges());
   const owner = all.length === 1 ? 'which are not its own' : 'in which the file of their owner has no key';
-  return `${basename(file)} has ${counted(keys, 'key')} of slots ${where}, ${owner}.`;
+  return say`${basename(file)} has ${counted(keys, 'key')} of slots ${where}, ${owner}.`;
 }

@@ -6,15 +6,11 @@
 
 import { ifSilent, ReplyError } from '../client/command.ts';
 import type { ClientPool } from '../client/pool.ts';
-import {
-  type ClusterNode,
-  nameOfNode,
-  replicasOf,
-  slotHolders,
-  type Topology,
-} from '../cluster/model/topology.ts';
+import { type ClusterNode, replicasOf, slotHolders, type Topology } from '../cluster/model/topology.ts';
 import type { Clock } from '../core/clock.ts';
 import { poll } from '../core/poll.ts';
+import { say, type Text } from '../core/text.ts';
+import { mention } from '../protocol/text/addresses.ts';
 import { infoNumber, parseInfo } from '../protocol/text/info.ts';
 
 export interface ShardSource {
@@ -26,7 +22,7 @@ export interface ShardSource {
 export interface Sources {
   readonly shards: readonly ShardSource[];
   /** Masters with slots whose data is unavailable, with the reason. */
-  readonly missing: readonly { readonly master: ClusterNode; readonly reason: string }[];
+  readonly missing: readonly { readonly master: ClusterNode; readonly reason: Text }[];
 }
 
 /** How long replicas may take to reach the offset of their master. */
@@ -45,7 +41,7 @@ export async function chooseSources(topology: Topology, pool: ClientPool, clock:
       .filter(({ from }) => from === undefined)
       .map(({ master }) => ({
         master,
-        reason: `${nameOfNode(master)} is unreachable, and none of its replicas is synchronized`,
+        reason: say`${mention(master)} is unreachable, and none of its replicas is synchronized`,
       })),
   };
 }

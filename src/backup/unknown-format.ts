@@ -1,9 +1,10 @@
 /** Refuses a file that only a newer server can read, and names the way to use it. */
 
 import { basename } from 'node:path';
-import { advice, asAlternative, joinText, say, scriptLines } from '../core/advice.ts';
+import { advice, asAlternative } from '../core/advice.ts';
 import { TribError } from '../core/errors.ts';
 import { shellWord } from '../core/shell-words.ts';
+import { joinText, say, verbatim } from '../core/text.ts';
 import { beginsCompressed, familyOfVersion } from '../protocol/rdb/version.ts';
 import { FORMAT_BYTES, packedFormatOf, printCommand, readBytesAt } from './file-contents.ts';
 
@@ -34,7 +35,7 @@ function needsServer(message: string, file: string, server: string): TribError {
   const hint = [
     joinText([
       'Use a newer trib, or load the file into a server with the version and modules that wrote it:',
-      ...scriptLines(
+      verbatim(
         `d=$(mktemp -d) && ${copy} "$d/dump.rdb" && ${server} --dir "$d" --bind 127.0.0.1 --port ${port}`,
       ),
     ]),

@@ -1,6 +1,6 @@
 /** Validates the files of a restore or a comparison: each by itself, then whether they are one set. Only reads. */
 
-import type { Text } from '../core/advice.ts';
+import type { Text } from '../core/text.ts';
 import type { FoundFile } from '../plan/steps/restore-files.ts';
 import type { RdbKey } from '../protocol/rdb/scanner.ts';
 import type { Listing } from './list-files.ts';

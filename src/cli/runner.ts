@@ -6,10 +6,11 @@
 import type { Connection } from '../client/connection.ts';
 import type { Topology } from '../cluster/model/topology.ts';
 import type { SeededOptions } from '../context/options.ts';
-import { adviceKey, ownLines, paragraphsOf, type Text } from '../core/advice.ts';
+import { adviceKey } from '../core/advice.ts';
 import { systemClock } from '../core/clock.ts';
 import { exitCodes, TribError, textOfError } from '../core/errors.ts';
-import { remediesFor } from '../core/render.ts';
+import { remediesFor, rendered } from '../core/render.ts';
+import { ownLines, paragraphsOf, type Text } from '../core/text.ts';
 import { outsiderWarnings } from '../engine/listed-outsiders.ts';
 import type { RunOutcome } from '../engine/outcome/outcome.ts';
 import type { WaitForNodesOptions } from '../engine/wait-for-nodes.ts';
@@ -26,7 +27,7 @@ import { approvesAll } from './access/environment.ts';
 import type { Words } from './endings/completed.ts';
 import { arrange } from './endings/ending.ts';
 import { explain } from './endings/explain.ts';
-import { withDetails, writeFailureData } from './endings/report-error.ts';
+import { withReportDetails, writeFailureData } from './endings/report-error.ts';
 import {
   commandsToContinue,
   type EndedRun,
@@ -73,10 +74,12 @@ export interface Setup {
 /** The request of an operation throws this to end it with success, where redis-cli succeeds without a change. */
 export class NothingToDo extends Error {
   readonly operation: Finished['operation'];
+  /** A sentence. */
+  readonly state: Text;
 
-  /** `state`: a sentence. */
-  constructor(operation: Finished['operation'], state: string) {
-    super(state);
+  constructor(operation: Finished['operation'], state: Text) {
+    super(rendered(state));
+    this.state = state;
     this.operation = operation;
   }
 }
@@ -250,7 +253,7 @@ export class Runner {
   async #explained(error: unknown): Promise<unknown> {
     const record = this.#record;
     const fields = this.#view.reports;
-    if (!this.#changesCluster) return withDetails(error, { fields });
+    if (!this.#changesCluster) return withReportDetails(error, { fields });
     const hasLoss = !this.options.dryRun && this.#earlierRuns.noteFailure(record.keptFile);
     // The file of --plan is refused now, so the ending has to advise the saved plan.
     if (hasLoss) record.planFile = record.keptFile;
@@ -259,7 +262,7 @@ export class Runner {
     // The engine completes the errors that it knows.
     const end = error instanceof TribError ? undefined : record.outcome.endBy(error);
     const isBadInput = error instanceof TribError && error.code === 'usage' && !record.hasBegun;
-    return withDetails(explained, { fields, end, state: isBadInput ? undefined : record.state });
+    return withReportDetails(explained, { fields, end, state: isBadInput ? undefined : record.state });
   }
 
   #writeEnding(words: Words | undefined): void {
@@ -419,7 +422,7 @@ async function* unlessNothingToDo(
     yield* events;
   } catch (error) {
     if (!(error instanceof NothingToDo)) throw error;
-    for (const event of unchanged(error.operation, error.message, 0)) yield outcome.saw(event);
+    for (const event of unchanged(error.operation, error.state, 0)) yield outcome.saw(event);
   }
 }
 

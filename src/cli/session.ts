@@ -3,10 +3,10 @@
  * terminal.
  */
 
-import type { Text } from '../core/advice.ts';
 import { systemClock } from '../core/clock.ts';
 import { escapeJsonControls } from '../core/escape.ts';
 import { asLines } from '../core/render.ts';
+import type { Text } from '../core/text.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
 import type { Access } from './access/connection.ts';
 import type { CliDialect } from './dialects/dialect.ts';

@@ -5,7 +5,8 @@
 
 import type { Clock } from '../core/clock.ts';
 import { TribError } from '../core/errors.ts';
-import { type Address, formatAddress } from '../protocol/text/addresses.ts';
+import { say } from '../core/text.ts';
+import { type Address, formatAddress, mention } from '../protocol/text/addresses.ts';
 import { checkName } from './certificate-names.ts';
 import { ConnectionBroke, ConnectionLost } from './command.ts';
 import { Connection } from './connection.ts';
@@ -80,7 +81,7 @@ export class Connector {
 
   async #open(timeoutMs: number): Promise<Connection> {
     const node = formatAddress(this.#address);
-    if (this.#closed) throw new ConnectionLost(`The connection to ${node} was closed.`, { node });
+    if (this.#closed) throw new ConnectionLost(say`The connection to ${mention(node)} was closed.`, { node });
     const { database = 0, noTouch = false } = this.#options;
     const connection = await this.#openProven(this.#address, timeoutMs).catch((error: unknown) => {
       // No command was sent yet, so one reset harms no request.

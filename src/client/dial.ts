@@ -7,7 +7,8 @@ import { type Clock, delay } from '../core/clock.ts';
 import { messageOf, TribError } from '../core/errors.ts';
 import { codeOf } from '../core/file-errors.ts';
 import { systemNetwork } from '../core/network.ts';
-import { type Address, formatAddress } from '../protocol/text/addresses.ts';
+import { say } from '../core/text.ts';
+import { type Address, formatAddress, mention } from '../protocol/text/addresses.ts';
 import { ConnectionBroke, ConnectionLost, ifFailed, LocalFailure } from './command.ts';
 import { openTunnel, type SocksProxy, tunnelQuestion } from './proxy.ts';
 import { certificateOf, openTlsSocket, plainPortHint, type TlsSettings, tlsFailure } from './tls.ts';
@@ -128,7 +129,7 @@ export function dialProxy(proxy: Address, clock: Clock, { connectTimeoutMs }: Di
     const why = error.cause instanceof Error ? reasonOf(error.cause) : noAnswer(connectTimeoutMs);
     const hint = error.remedies.includes(addressQuestion) ? proxyHint : error.remedies;
     // Without its cause and its reason, since it says nothing about a node.
-    throw new Failure(`Cannot connect to the proxy ${formatAddress(proxy)}: ${why}.`, { hint });
+    throw new Failure(say`Cannot connect to the proxy ${mention(proxy)}: ${why}.`, { hint });
   });
 }
 
@@ -275,7 +276,7 @@ function unreachable(
   const Failure = codeOf(cause) === 'ECONNRESET' ? ConnectionBroke : ConnectionLost;
   const reason = codeOf(cause) === 'ECONNREFUSED' ? 'connection-refused' : 'unreachable';
   const node = formatAddress(address);
-  return new Failure(`Cannot connect to ${node}: ${why}.`, { reason, node, hint, cause });
+  return new Failure(say`Cannot connect to ${mention(node)}: ${why}.`, { reason, node, hint, cause });
 }
 
 /** Whether no process listens at the address. */

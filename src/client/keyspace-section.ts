@@ -4,9 +4,9 @@
  * further request.
  */
 
-import { say } from '../core/advice.ts';
 import { TribError } from '../core/errors.ts';
-import { type Address, formatAddress } from '../protocol/text/addresses.ts';
+import { say } from '../core/text.ts';
+import { type Address, formatAddress, mention } from '../protocol/text/addresses.ts';
 import { type DatabaseKeys, keyspaceSection, parseInfo } from '../protocol/text/info.ts';
 import { hasNoSuchDatabase, isSentinelInfo, isUnknownCommand } from '../protocol/text/server-replies.ts';
 import { type Command, type Reply, ReplyError, refusal } from './command.ts';
@@ -68,7 +68,7 @@ function keysOf(address: Address, database: number, reply: Reply | undefined): D
 
 function uncounted(address: Address, refused?: TribError): TribError {
   const node = formatAddress(address);
-  const message = `Cannot tell whether ${node} has keys: its INFO has no section Keyspace.`;
+  const message = say`Cannot tell whether ${mention(node)} has keys: its INFO has no section Keyspace.`;
   return new TribError(refused?.code ?? 'failed', refused ? say`${message} ${refused.text}` : message, {
     reason: refused?.reason,
     node,

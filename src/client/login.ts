@@ -3,7 +3,8 @@
 import { TribError } from '../core/errors.ts';
 import { foreign } from '../core/secrets.ts';
 import { forEitherSide } from '../core/sides.ts';
-import { type Address, type Credentials, formatAddress } from '../protocol/text/addresses.ts';
+import { say } from '../core/text.ts';
+import { type Address, type Credentials, formatAddress, mention } from '../protocol/text/addresses.ts';
 import { parseInfo } from '../protocol/text/info.ts';
 import { hasBug, hasTrait } from '../protocol/text/releases.ts';
 import {
@@ -28,7 +29,7 @@ export interface LoginOptions {
 /** The database does not exist on the node. */
 export class NoSuchDatabase extends TribError {
   constructor(address: Address, database: number) {
-    super('failed', `${formatAddress(address)} has no database ${database}.`, {
+    super('failed', say`${mention(address)} has no database ${database}.`, {
       node: formatAddress(address),
       hint: 'Valkey 9 has several databases in a cluster (cluster-databases); other servers have database 0 only.',
     });
@@ -57,7 +58,7 @@ export async function authenticate(
   const [info] = await connection.send([['INFO', 'server']], timeoutMs);
   if (Buffer.isBuffer(info) && isSentinelInfo(parseInfo(info.toString()))) return false;
   if (username !== undefined && isAuthArityError(reply.message)) {
-    throw new TribError('auth', `${node} has no users: it is older than Redis 6.0.`, {
+    throw new TribError('auth', say`${mention(node)} has no users: it is older than Redis 6.0.`, {
       node,
       hint: forEitherSide(
         ({ flag }) => `Leave out ${flag('user')}: before Redis 6.0, the password is enough.`,
@@ -68,7 +69,7 @@ export async function authenticate(
     if (options.createsUsers) return false;
     throw new TribError(
       'auth',
-      `${node} refused the password (${foreign(reply.code)}): it lacks that user, and has only the open default user.`,
+      say`${mention(node)} refused the password (${foreign(reply.code)}): it lacks that user, and has only the open default user.`,
       {
         reason: 'wrong-password',
         node,
@@ -92,7 +93,7 @@ export async function authenticate(
   const ofChange = options.nextPassword
     ? ' If only some nodes have the new password, log in with the old one and set the same new one.'
     : '';
-  throw new TribError('auth', `${node} refused the password (${foreign(reply.code)}).`, {
+  throw new TribError('auth', say`${mention(node)} refused the password (${foreign(reply.code)}).`, {
     reason: 'wrong-password',
     node,
     hint: forEitherSide(({ flag, password: variable }) => {

@@ -7,7 +7,8 @@ import { isIP } from 'node:net';
 import type { Clock } from '../core/clock.ts';
 import { TribError } from '../core/errors.ts';
 import { growing, retry } from '../core/poll.ts';
-import { type Address, type Credentials, formatAddress } from '../protocol/text/addresses.ts';
+import { say } from '../core/text.ts';
+import { type Address, type Credentials, formatAddress, mention } from '../protocol/text/addresses.ts';
 import { type InfoFields, parseInfo } from '../protocol/text/info.ts';
 import type { NodeLine } from '../protocol/text/nodes.ts';
 import { isMaxClients } from '../protocol/text/server-replies.ts';
@@ -270,7 +271,7 @@ export class NodeClient {
     const name = 'bytes' in commands ? commands.name : nameOf(commands.at(-1) ?? []);
     return new TribError(
       'failed',
-      `${node} answers PING, but has closed the connection at ${name} ${maxBreaks} times in a row.`,
+      say`${mention(node)} answers PING, but has closed the connection at ${name} ${maxBreaks} times in a row.`,
       {
         ...{ node, cause },
         hint: 'A server does that if a reply exceeds its client-output-buffer-limit for normal clients, or a request its client-query-buffer-limit. Its log says which one to raise.',
@@ -310,7 +311,7 @@ export class NodeClient {
   #unlessDown<Result>(work: () => Promise<Result>, isRequest = true): Promise<Result> {
     return this.#liveness.during(work, isRequest, this.#clock, () => {
       const node = formatAddress(this.address);
-      const message = `${node} does not answer, and the cluster has marked it as failed.`;
+      const message = say`${mention(node)} does not answer, and the cluster has marked it as failed.`;
       return this.#connector.isOpen
         ? new TribError('timeout', message, { node })
         : new ConnectionLost(message, { node });

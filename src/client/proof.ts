@@ -1,7 +1,8 @@
 /** Lets a new connection prove that it leads to its peer, before it carries anything else. */
 
 import { shortId } from '../core/short-id.ts';
-import { type Address, formatAddress } from '../protocol/text/addresses.ts';
+import { say, type Text } from '../core/text.ts';
+import { type Address, formatAddress, mention } from '../protocol/text/addresses.ts';
 import { replicationIdOf, runIdOf } from '../protocol/text/history.ts';
 import { type InfoFields, parseInfo } from '../protocol/text/info.ts';
 import { isSentinelInfo } from '../protocol/text/server-replies.ts';
@@ -13,8 +14,8 @@ import type { Peer } from './peer.ts';
 /** The peer is not at its address, so it counts as unreachable. */
 export class OtherServer extends ConnectionLost {
   /** `who` has answered instead of `expected`. */
-  constructor(address: Address, who: string, expected: string) {
-    super(`Another server answers at ${formatAddress(address)}: ${who}, not ${expected}.`, {
+  constructor(address: Address, who: string, expected: Text) {
+    super(say`Another server answers at ${mention(address)}: ${who}, not ${expected}.`, {
       node: formatAddress(address),
       hint: 'trib left it alone. Either the address leads elsewhere from this host, or the server was replaced.',
     });

@@ -3,7 +3,8 @@
 import type { Socket } from 'node:net';
 import type { Remedy } from '../core/advice.ts';
 import { messageOf, TribError } from '../core/errors.ts';
-import { type Address, formatAddress } from '../protocol/text/addresses.ts';
+import { say } from '../core/text.ts';
+import { type Address, formatAddress, mention } from '../protocol/text/addresses.ts';
 import { ConnectionLost } from './command.ts';
 
 export interface SocksProxy extends Address {
@@ -51,10 +52,10 @@ function failure(
   isMute: boolean,
 ): TribError {
   if (/authentication/i.test(message))
-    return new TribError('auth', `The proxy ${proxy} refused the login.`, {
+    return new TribError('auth', say`The proxy ${mention(proxy)} refused the login.`, {
       hint: 'Write it as socks5://USER:PASSWORD@HOST:PORT.',
     });
-  if (/invalid/i.test(message)) return new TribError('failed', `${proxy} is not a SOCKS5 proxy.`);
+  if (/invalid/i.test(message)) return new TribError('failed', say`${mention(proxy)} is not a SOCKS5 proxy.`);
   // ssh gives no reason: it closes the connection.
   const reason = /timed out/.test(message)
     ? `no answer within ${timeoutMs} ms`
@@ -62,8 +63,11 @@ function failure(
         .exec(message)?.[1]
         ?.replaceAll(/(?<=[a-z])(?=[A-Z])/g, ' ')
         .toLowerCase() ?? 'the proxy closed the connection');
-  return new ConnectionLost(`Cannot connect to ${node} through the proxy ${proxy}: ${reason}.`, {
-    node,
-    hint: isMute ? 'Is this the port of a SOCKS5 proxy? It does not answer as one.' : [tunnelQuestion],
-  });
+  return new ConnectionLost(
+    say`Cannot connect to ${mention(node)} through the proxy ${mention(proxy)}: ${reason}.`,
+    {
+      node,
+      hint: isMute ? 'Is this the port of a SOCKS5 proxy? It does not answer as one.' : [tunnelQuestion],
+    },
+  );
 }

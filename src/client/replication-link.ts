@@ -8,8 +8,9 @@
 import type { Socket } from 'node:net';
 import type { Clock } from '../core/clock.ts';
 import { growing, poll } from '../core/poll.ts';
+import { say } from '../core/text.ts';
 import { RequestParser } from '../protocol/resp/request-parser.ts';
-import { formatAddress } from '../protocol/text/addresses.ts';
+import { formatAddress, mention } from '../protocol/text/addresses.ts';
 import type { InfoFields } from '../protocol/text/info.ts';
 import { isInvalidPsync, versionOf } from '../protocol/text/server-replies.ts';
 import {
@@ -53,7 +54,7 @@ export async function createBacklog(client: NodeClient, clock: Clock): Promise<v
   const polling = { clock, timeoutMs: handshakeMs, pauseMs: growing(2, 100) };
   const isActive = await poll(hasBacklog, polling).finally(() => socket.destroy());
   const node = formatAddress(client.address);
-  if (!isActive) throw new ConnectionLost(`${node} did not accept PSYNC.`, { node });
+  if (!isActive) throw new ConnectionLost(say`${mention(node)} did not accept PSYNC.`, { node });
 }
 
 export interface StreamRequest {
@@ -91,7 +92,7 @@ async function followStream(client: NodeClient, request: StreamRequest): Promise
     const { message } = cause;
     if (isWaitedFor(cause)) throw refusal(client.address, ['PSYNC'], cause);
     if (!reply.startsWith('+CONTINUE'))
-      throw new ConnectionLost(`${node} replied to PSYNC: ${message}`, { node });
+      throw new ConnectionLost(say`${mention(node)} replied to PSYNC: ${message}`, { node });
     request.onStart(reply.split(' ')[1] ?? id);
     const parser = new RequestParser();
     parser.fromMaster = true;
@@ -101,7 +102,9 @@ async function followStream(client: NodeClient, request: StreamRequest): Promise
       for (let args = parser.next(); args !== undefined && !signal.aborted; args = parser.next())
         request.onCommand(args, offset + parser.consumedBytes);
     }
-    throw new ConnectionLost(`The replication stream of ${node} is malformed: ${parser.error}.`, { node });
+    throw new ConnectionLost(say`The replication stream of ${mention(node)} is malformed: ${parser.error}.`, {
+      node,
+    });
   } finally {
     acknowledging.cancel();
     reader.close();

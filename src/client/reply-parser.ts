@@ -6,7 +6,8 @@
 import RedisParser from 'redis-parser';
 import { TribError } from '../core/errors.ts';
 import { enforce, limits, OverLimit } from '../core/limits.ts';
-import { type Address, formatAddress } from '../protocol/text/addresses.ts';
+import { say } from '../core/text.ts';
+import { type Address, formatAddress, mention } from '../protocol/text/addresses.ts';
 import { type Reply, ReplyError } from './command.ts';
 
 /** The output of redis-parser. Errors inside arrays, as in replies of EXEC, have a class of the parser. */
@@ -87,7 +88,7 @@ export class ReplyParser {
   #fail(detail: string): void {
     const node = formatAddress(this.#options.address);
     this.#options.onFailure(
-      new TribError('failed', `${node} did not reply with the Redis protocol${detail}.`, {
+      new TribError('failed', say`${mention(node)} did not reply with the Redis protocol${detail}.`, {
         node,
         hint: 'Is this the client port of the node? Its bus port is usually 10000 higher.',
       }),

@@ -8,7 +8,8 @@ import { within } from '../core/clock.ts';
 import { TribError } from '../core/errors.ts';
 import { outcomeIgnored } from '../core/expected-errors.ts';
 import { type Attempt, growing, poll } from '../core/poll.ts';
-import { type Address, formatAddress } from '../protocol/text/addresses.ts';
+import { say } from '../core/text.ts';
+import { type Address, formatAddress, mention } from '../protocol/text/addresses.ts';
 import { DataProgress, stoppedAfterMs } from '../protocol/text/data-progress.ts';
 import { savingWork } from '../protocol/text/data-work.ts';
 import { type InfoFields, parseInfo } from '../protocol/text/info.ts';
@@ -129,7 +130,7 @@ const withoutSync =
 function snapshotError(address: Address, header: string): TribError {
   const cause = new ReplyError(header.replace(/^-/, '').trim());
   const node = formatAddress(address);
-  const message = `${node} did not send a snapshot: ${cause.message}`;
+  const message = say`${mention(node)} did not send a snapshot: ${cause.message}`;
   if (isAccessDenied(cause.message))
     return new TribError('auth', message, {
       node,

@@ -2,10 +2,12 @@
  * Receives the messages of one Pub/Sub channel over a connection of its own: on a connection for commands, a message
  * would be taken for the reply to the next command.
  */
+
 import type { Socket } from 'node:net';
 import { type Clock, within } from '../core/clock.ts';
 import { TribError } from '../core/errors.ts';
-import { formatAddress } from '../protocol/text/addresses.ts';
+import { say } from '../core/text.ts';
+import { formatAddress, mention } from '../protocol/text/addresses.ts';
 import { ConnectionLost, encodeCommands, ReplyError, refusalWithCause } from './command.ts';
 import type { NodeClient } from './node-client.ts';
 import { ReplyParser } from './reply-parser.ts';
@@ -45,7 +47,11 @@ export class Subscription {
     return new Promise((resolve, reject) => {
       let subscription: Subscription | undefined;
       const timer = clock.after(timeoutMs, () =>
-        fail(new TribError('timeout', `${node} did not answer SUBSCRIBE within ${timeoutMs} ms.`, { node })),
+        fail(
+          new TribError('timeout', say`${mention(node)} did not answer SUBSCRIBE within ${timeoutMs} ms.`, {
+            node,
+          }),
+        ),
       );
       const fail = (error: TribError): void => {
         timer.cancel();
@@ -70,7 +76,9 @@ export class Subscription {
       });
       socket.on('data', (chunk: Buffer) => parser.feed(chunk, clock.monotonicMs()));
       socket.on('error', () => {});
-      socket.on('close', () => fail(new ConnectionLost(`The connection to ${node} was lost.`, { node })));
+      socket.on('close', () =>
+        fail(new ConnectionLost(say`The connection to ${mention(node)} was lost.`, { node })),
+      );
       socket.resume();
       socket.write(encodeCommands([subscribe]));
     });

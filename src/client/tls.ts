@@ -20,7 +20,8 @@ import { type Hint, orWithFlag, type Remedy } from '../core/advice.ts';
 import { messageOf, TribError } from '../core/errors.ts';
 import { codeOf } from '../core/file-errors.ts';
 import { forEitherSide } from '../core/sides.ts';
-import { type Address, formatAddress } from '../protocol/text/addresses.ts';
+import { say, type Text } from '../core/text.ts';
+import { type Address, formatAddress, mention } from '../protocol/text/addresses.ts';
 import type { Validity } from '../protocol/text/validity.ts';
 import { chainOf, firstToEnd } from './certificate-dates.ts';
 
@@ -157,7 +158,7 @@ export class CertificateExpired extends TribError {
   constructor(node: string, validity: Validity | undefined) {
     const { authority } = validity ?? {};
     const which = authority === undefined ? '' : `the authority "${authority}" that has signed that of `;
-    super('auth', `The certificate of ${which}${node} has expired.`, {
+    super('auth', say`The certificate of ${which}${mention(node)} has expired.`, {
       reason: 'tls-failed',
       node,
       hint: forEitherSide(({ flag }) =>
@@ -180,24 +181,27 @@ export function tlsFailure(
   const code = codeOf(error);
   const name = formatAddress(address);
   const facts = { reason: 'tls-failed', node: name } as const;
-  const tlsError = (message: string, hint?: Hint) => new TribError('auth', message, { ...facts, hint });
+  const tlsError = (message: Text, hint?: Hint) => new TribError('auth', message, { ...facts, hint });
   if (code === 'CERT_HAS_EXPIRED') return new CertificateExpired(name, firstToEnd(chainOf(shown)));
   for (const [pattern, fault, hint] of certificateFaults)
-    if (pattern.test(code)) return tlsError(`The certificate of ${name} ${fault}.`, hint);
+    if (pattern.test(code)) return tlsError(say`The certificate of ${mention(name)} ${fault}.`, hint);
   if (code === 'ERR_SSL_WRONG_VERSION_NUMBER' || code === 'ERR_SSL_PACKET_LENGTH_TOO_LONG')
-    return new TribError('connect', `${name} does not speak TLS.`, { ...facts, hint: plainPortHint });
+    return new TribError('connect', say`${mention(name)} does not speak TLS.`, {
+      ...facts,
+      hint: plainPortHint,
+    });
   if (/CERTIFICATE_REQUIRED|ALERT_HANDSHAKE_FAILURE/.test(code))
     return tlsError(
-      `${name} rejected the TLS handshake: it asks for a certificate, or for another cipher.`,
+      say`${mention(name)} rejected the TLS handshake: it asks for a certificate, or for another cipher.`,
       forEitherSide(({ flag }) => `Give a certificate and its key with ${flag('cert')} and ${flag('key')}.`),
     );
   if (ownCertificateRejected.test(code))
     return tlsError(
-      `${name} does not accept our certificate.`,
+      say`${mention(name)} does not accept our certificate.`,
       forEitherSide(({ flag }) => `Check the issuer and the validity of ${flag('cert')}.`),
     );
   if (/^ERR_SSL_|^(CERT|UNABLE|INVALID|HOSTNAME)_/.test(code))
-    return tlsError(`TLS with ${name} failed: ${reasonOf(error)}.`);
+    return tlsError(say`TLS with ${mention(name)} failed: ${reasonOf(error)}.`);
   return undefined;
 }
 

@@ -2,8 +2,10 @@
  * Waits for servers that load their data or run a script. Such a server has not executed the command and soon will, so
  * the client sends it again until the deadline of its operation, or for as long as the load advances.
  */
+
 import { type Clock, delay } from '../core/clock.ts';
-import { type Address, formatAddress } from '../protocol/text/addresses.ts';
+import { say, type Text } from '../core/text.ts';
+import { type Address, formatAddress, mention } from '../protocol/text/addresses.ts';
 import { DataProgress, longAfterMs } from '../protocol/text/data-progress.ts';
 import { incomingWork } from '../protocol/text/data-work.ts';
 import type { InfoFields } from '../protocol/text/info.ts';
@@ -18,7 +20,7 @@ export interface WaitingOptions {
   /** Called once for each wait that lasts a second. */
   readonly onWait: (node: Address, reason: string) => void;
   /** Called with the state of a load, whenever that has been read. `isMilestone`: it has reached another quarter. */
-  readonly onProgress?: (state: string, isMilestone: boolean) => void;
+  readonly onProgress?: (state: Text, isMilestone: boolean) => void;
 }
 
 interface Wait {
@@ -115,7 +117,7 @@ export class Waiting {
         this.#advancedMs = Math.max(this.#advancedMs, wait.progress.advancedMs);
         const { text, milestone } = wait.progress;
         const isMilestone = milestone !== before && wait.lastMs - wait.sinceMs >= longAfterMs;
-        if (text !== undefined) this.#options.onProgress?.(`${name} ${text}`, isMilestone);
+        if (text !== undefined) this.#options.onProgress?.(say`${mention(name)} ${text}`, isMilestone);
       }, ifFailed(undefined));
     }
     await wait.looking;

@@ -3,19 +3,20 @@
 import type { Peer } from '../client/peer.ts';
 import type { ClientPool } from '../client/pool.ts';
 import type { Topology } from '../cluster/model/topology.ts';
-import { type Hint, joinText } from '../core/advice.ts';
+import type { Hint } from '../core/advice.ts';
 import { anySignal } from '../core/any-signal.ts';
 import type { Clock } from '../core/clock.ts';
 import { TribError } from '../core/errors.ts';
 import { type Attempt, poll } from '../core/poll.ts';
 import type { Random } from '../core/random.ts';
+import { say, type Text, withDetails } from '../core/text.ts';
 import { note, type TribEvent } from '../events/events.ts';
 import type { CrashWatch } from '../guards/crash-watch.ts';
 import type { Guards } from '../guards/guards.ts';
 import type { Job } from '../jobs/job.ts';
 import type { MoveOptions, NodeRef, Plan, Shard, Step } from '../plan/plan.ts';
 import type { SlotSet } from '../protocol/slots/slot-set.ts';
-import { formatAddress } from '../protocol/text/addresses.ts';
+import { mention } from '../protocol/text/addresses.ts';
 import type { ServerVersion } from '../protocol/text/server-replies.ts';
 import type { Pace } from '../throttle/pace.ts';
 import type { Learned } from './learned.ts';
@@ -151,30 +152,30 @@ export async function waitFor<Reason>(
 const reportAfterMs = 1000;
 
 /** Shows the operator one of the `missing` things that a wait is for, and returns it. */
-export function stillWaiting({ emit }: Pick<Context, 'emit'>, example: string, missing = 1): string {
+export function stillWaiting({ emit }: Pick<Context, 'emit'>, example: Text, missing = 1): Text {
   emit({ type: 'waiting', missing, example });
   return example;
 }
 
 /** The `waitsFor` of a master that does not answer. */
-export function answerOrFailover(master: Peer, { shards = [] }: Pick<Plan, 'shards'>): string {
+export function answerOrFailover(master: Peer, { shards = [] }: Pick<Plan, 'shards'>): Text {
   const hasReplica = shards.some((shard) => shard.master.id === master.id && shard.replicas.length > 0);
-  return `${formatAddress(master.address)} to answer${hasReplica ? ', or for its replica to take over' : ''}`;
+  return say`${mention(master.address)} to answer${hasReplica ? ', or for its replica to take over' : ''}`;
 }
 
 /** An `onWait` for a wait without a limit. After a second it shows the state, and says it once in a pipe too. */
 export function reportingWait(
   context: Pick<Context, 'emit'>,
-  given: string | (() => string),
-  wait?: { show(reason: string): string },
+  given: Text | (() => Text),
+  wait?: { show(reason: Text): Text },
 ): (answer: unknown, attempt: Attempt) => void {
   let isReported = false;
   return (_, { elapsedMs }) => {
     if (elapsedMs <= reportAfterMs) return;
-    const state = typeof given === 'string' ? given : given();
+    const state = typeof given === 'function' ? given() : given;
     if (wait === undefined) stillWaiting(context, state);
     else wait.show(state);
-    if (!isReported) context.emit(note(`Waiting: ${state}.`));
+    if (!isReported) context.emit(note(say`Waiting: ${state}.`));
     isReported = true;
   };
 }
@@ -193,9 +194,9 @@ export function uninterruptible<Given extends Context>(context: Given): Given {
 const maxShown = 10;
 
 /** The error of a wait that has ended with these reasons. */
-export function notReady(heading: string, reasons: readonly string[], hint?: Hint): TribError {
+export function notReady(heading: string, reasons: readonly Text[], hint?: Hint): TribError {
   const more = reasons.length > maxShown ? [`and ${reasons.length - maxShown} more`] : [];
-  const message = joinText([heading, ...reasons.slice(0, maxShown), ...more], '\n  ');
+  const message = withDetails(heading, [...reasons.slice(0, maxShown), ...more]);
   return new TribError('timeout', message, { hint });
 }
 

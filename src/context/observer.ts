@@ -8,9 +8,10 @@ import type { Peer } from '../client/peer.ts';
 import { peerOfLine } from '../client/peer.ts';
 import type { ClientPool } from '../client/pool.ts';
 import type { Timer } from '../core/real-time.ts';
+import { say } from '../core/text.ts';
 import type { TribEvent } from '../events/events.ts';
 import { note } from '../events/events.ts';
-import { formatAddress } from '../protocol/text/addresses.ts';
+import { mention } from '../protocol/text/addresses.ts';
 import type { InfoFields } from '../protocol/text/info.ts';
 import { parseInfo } from '../protocol/text/info.ts';
 import type { NodeLine } from '../protocol/text/nodes.ts';
@@ -110,9 +111,7 @@ export class Observer {
         if (!isOverdue || isDown || !this.#watches.has(watch)) continue;
         toldIds.add(line.id);
         emit(
-          note(
-            `Waiting: ${formatAddress(address)} does not answer, and the cluster has marked it as failed.`,
-          ),
+          note(say`Waiting: ${mention(address)} does not answer, and the cluster has marked it as failed.`),
         );
       }
     };

@@ -1,7 +1,7 @@
 /** Defines what the caller of a rolling restart supplies, and what its steps share. */
 
 import type { Topology } from '../cluster/model/topology.ts';
-import type { Text } from '../core/advice.ts';
+import type { Text } from '../core/text.ts';
 import type { Failover } from '../plan/steps/failover.ts';
 import type { Restart } from '../plan/steps/restart.ts';
 

@@ -1,37 +1,10 @@
-/**
- * Defines advice as data: commands, the text that holds them, and remedies. render.ts turns them into strings, and
- * nothing reads those back. Pure.
- */
+/** Defines advice as data: the commands that trib advises, and remedies. Nothing reads them back from a sentence. Pure. */
 
-export interface Flag {
-  /** With its dashes: "--range". */
-  readonly name: string;
-  readonly value?: string | undefined;
-}
-
-/** A command that trib advises. The command line adds its connection flags later (cli/access/advised-access.ts). */
-export interface AdvisedCommand {
-  /** "trib" or "redis-cli"; "sentinel" for a line of a Sentinel's file. Empty for the command that was typed. */
-  readonly program: string;
-  /** The command of trib, such as "fix". Empty for other programs. */
-  readonly name: string;
-  readonly operands: readonly string[];
-  readonly flags: readonly Flag[];
-  /** A shell command that prints the password, which the program reads from a pipe. */
-  readonly passwordFrom?: string | undefined;
-}
-
-export type Line = readonly (string | AdvisedCommand)[];
-
-/**
- * A string is always plain words on one line, because it may come from a user, a file or a server. Only `say` and
- * `joinText` begin a new line, and only `advice` makes a command.
- */
-export type Text = string | AdvisedCommand | { readonly lines: readonly Line[] };
+import { type AdvisedCommand, type Flag, joinText, paragraphsOf, say, type Text } from './text.ts';
 
 /** One thing to do about a finding, a result of the preflight or an error. */
 export interface Remedy {
-  /** Indented lines with a list or a command may follow. With an `action`, it is one sentence without its full stop. */
+  /** Details may follow, such as a list or a command. With an `action`, it is one sentence without its full stop. */
   readonly text: Text;
   /**
    * "run" and "wait" need only the command. The others need the operator: to "start" nodes, "connect" them, "list" further
@@ -41,7 +14,7 @@ export interface Remedy {
   /** Words in upper case, such as HOST:PORT, are for the operator to fill in. */
   readonly command?: AdvisedCommand;
   /** What is lost by it: "the keys of slots 0-5460". */
-  readonly discards?: string;
+  readonly discards?: Text;
   /** True if it is only for the case that the remedy before it is not possible or not wanted. */
   readonly alternative?: true;
   /** IDs of the nodes that the operator has to act on. */
@@ -65,7 +38,7 @@ export interface Remedy {
   readonly isPlain?: boolean;
 }
 
-/** A text has one remedy on each line that is not indented. */
+/** A text has one remedy in each of its paragraphs. */
 export type Hint = Text | Remedy | readonly (Text | Remedy)[];
 
 export const nothingChanged = 'Nothing was changed.';
@@ -122,98 +95,6 @@ export function hasFlag({ flags }: Pick<AdvisedCommand, 'flags'>, ...names: read
   return flags.some(({ name }) => names.includes(name));
 }
 
-/** Tag for text with commands or several lines: say`See ${advice`trib check`}.` */
-export function say(template: TemplateStringsArray, ...values: readonly (Text | number)[]): Text {
-  return concatenated(template.flatMap((literal, at) => [ownLines(literal), values[at] ?? '']));
-}
-
-/** Joins texts as `Array.join` joins strings. The separator may begin a new line. */
-export function joinText(texts: Iterable<Text>, separator = '\n'): Text {
-  return concatenated([...texts].flatMap((text, at) => (at === 0 ? text : [ownLines(separator), text])));
-}
-
-/** Joins sentences with spaces, and leaves out empty ones. */
-export function sentences(...texts: readonly (Text | undefined)[]): Text {
-  return joinText(
-    texts.flatMap((text) => text || []),
-    ' ',
-  );
-}
-
-/** Splits a string into lines. It must be trib's own, such as a text that an earlier release has saved. */
-export function ownLines(text: string): Text {
-  return textOfLines(text.split('\n').map((line) => [line]));
-}
-
-function concatenated(texts: readonly (Text | number)[]): Text {
-  const lines: (string | AdvisedCommand)[][] = [[]];
-  for (const text of texts)
-    for (const [at, pieces] of linesOfText(typeof text === 'number' ? String(text) : text).entries()) {
-      if (at > 0) lines.push([]);
-      const line = lines.at(-1) ?? [];
-      for (const piece of pieces.filter((one) => one !== ''))
-        line.push(
-          typeof piece === 'string' && typeof line.at(-1) === 'string'
-            ? (line.pop() as string) + piece
-            : piece,
-        );
-    }
-  return textOfLines(lines);
-}
-
-export function linesOfText(text: Text): readonly Line[] {
-  return typeof text === 'object' && 'lines' in text ? text.lines : [[text]];
-}
-
-/** The inverse of `linesOfText`. Plain words on one line become a string. */
-export function textOfLines(lines: readonly Line[]): Text {
-  const [[first = '', ...rest] = [], ...others] = lines;
-  // A stored string is parsed as the rendered text of an earlier release. So words with a line end or a backquote stay
-  // in `lines`, where they cannot be misread.
-  return rest.length + others.length === 0 && !(typeof first === 'string' && /[\n`]/.test(first))
-    ? first
-    : { lines };
-}
-
-export function indentOf([first]: Line): number {
-  return typeof first === 'string' ? first.search(/[^ ]|$/) : 0;
-}
-
-/** Splits a text at the lines that are not indented, and drops empty lines. */
-export function paragraphsOf(text: Text): Text[] {
-  const paragraphs: Line[][] = [];
-  for (const line of linesOfText(text))
-    if (indentOf(line) > 0 && paragraphs.length > 0) paragraphs.at(-1)?.push(line);
-    else paragraphs.push([line]);
-  return paragraphs.map(textOfLines).filter((paragraph) => paragraph !== '');
-}
-
-export function commandsIn(text: Text): AdvisedCommand[] {
-  return linesOfText(text).flatMap((line) => line.filter((piece) => typeof piece === 'object'));
-}
-
-export function mapCommands(text: Text, change: (command: AdvisedCommand) => AdvisedCommand): Text {
-  return textOfLines(
-    linesOfText(text).map((line) => line.map((one) => (typeof one === 'object' ? change(one) : one))),
-  );
-}
-
-/** Changes the words of a text for display. Commands stay as they are, and so do verbatim lines. */
-export function mapWords(text: Text, change: (words: string) => string): Text {
-  if (typeof text === 'string') return isVerbatim([text]) ? text : change(text);
-  const changed = (line: Line): Line => line.map((one) => (typeof one === 'string' ? change(one) : one));
-  return textOfLines(linesOfText(text).map((line) => (isVerbatim(line) ? line : changed(line))));
-}
-
-/** Indents a shell script by four spaces, so that views neither wrap nor change its lines. Lists of keys have the same indent. */
-export function scriptLines(...lines: readonly string[]): string[] {
-  return lines.map((line) => `    ${line}`);
-}
-
-export function isVerbatim(line: Line): boolean {
-  return indentOf(line) >= 4 && line.length === 1;
-}
-
 /** Returns a key under which equal advice is equal, for a Set or a Map. */
 export function adviceKey(value: Hint | undefined): string {
   return JSON.stringify(value ?? '');
@@ -227,14 +108,14 @@ export function remediesOf(hint: Hint = []): Remedy[] {
   return [hint].flat().flatMap((one) => (isRemedy(one) ? one : paragraphsOf(one).map((text) => ({ text }))));
 }
 
-function isRemedy(value: Text | Remedy): value is Remedy {
+export function isRemedy(value: Text | Remedy): value is Remedy {
   return typeof value === 'object' && 'text' in value;
 }
 
 /** Returns the whole sentence of a remedy, with its loss and its command. */
 export function describeRemedy({ text, action, command, discards }: Remedy): Text {
   if (action === undefined) return text;
-  const loss = discards === undefined ? '' : `, which discards ${discards}`;
+  const loss = discards === undefined ? '' : say`, which discards ${discards}`;
   return command === undefined ? say`${text}${loss}.` : say`${text}${loss}: ${command}.`;
 }
 

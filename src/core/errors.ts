@@ -3,20 +3,13 @@
  * An error message tells the operator what happened, on which node, and what to do. It never contains a password.
  */
 
-import {
-  type Hint,
-  hintText,
-  nothingChanged,
-  type Remedy,
-  remediesOf,
-  sentences,
-  type Text,
-} from './advice.ts';
+import { type Hint, hintText, nothingChanged, type Remedy, remediesOf } from './advice.ts';
 import type { DataState } from './data-state.ts';
 import { type NextCommand, nextCommands } from './next.ts';
 import { type Reason, reasons } from './reasons.ts';
 import { rendered } from './render.ts';
 import { foreign } from './secrets.ts';
+import { sentences, type Text } from './text.ts';
 
 /** Process exit codes by kind of failure. 130 and 143 are the shell's codes for SIGINT and SIGTERM. */
 export const exitCodes = {

@@ -1,17 +1,9 @@
 /** Puts remedies in order, and lists their commands. It looks at their roles and commands, never at their sentences. Pure. */
 
-import {
-  type AdvisedCommand,
-  adviceKey,
-  commandsIn,
-  describeRemedy,
-  hasFlag,
-  type Remedy,
-  remediesOf,
-  type Text,
-} from './advice.ts';
+import { adviceKey, describeRemedy, hasFlag, type Remedy, remediesOf } from './advice.ts';
 import { shellWords } from './platform/shell.ts';
 import { commandLine, wordsOfCommand } from './render.ts';
+import { type AdvisedCommand, commandsIn, type Text } from './text.ts';
 
 export interface NextCommand {
   /** The program and its arguments, without quotes. */

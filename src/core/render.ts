@@ -3,30 +3,29 @@
  * escapes line ends in foreign text. Pure.
  */
 
+import { type Hint, type Remedy, remediesOf } from './advice.ts';
+import { escapeLineEnds } from './escape.ts';
+import { shellWords } from './platform/shell.ts';
+import { shellLine } from './shell-words.ts';
 import {
   type AdvisedCommand,
   type Flag,
-  type Hint,
   joinText,
   type Line,
   linesOfText,
   mapCommands,
-  mapWords,
-  type Remedy,
-  remediesOf,
+  mapMentions,
   say,
   type Text,
-} from './advice.ts';
-import { escapeLineEnds } from './escape.ts';
-import { shellWords } from './platform/shell.ts';
-import { shellLine } from './shell-words.ts';
+  wordsAndCommands,
+} from './text.ts';
 
 /** What depends on who reads the advice. */
 export interface Reader {
   /** Adds what the command needs to reach its cluster. */
   command(command: AdvisedCommand): AdvisedCommand;
-  /** Gives flags the names that the reader has for them. */
-  words(words: string): string;
+  /** Returns the name that the reader has for a flag, if that is another one. Both have their dashes. */
+  flag(name: string): string | undefined;
   /** Returns the typed command with these flags, if there is one that can be shown. */
   again(flags: readonly Flag[]): AdvisedCommand | undefined;
   /** True for a flag that only the command without --cluster takes. */
@@ -34,7 +33,11 @@ export interface Reader {
 }
 
 export function textFor(reader: Reader, text: Text): Text {
-  return mapCommands(mapWords(text, reader.words), reader.command);
+  return mapCommands(withFlagsOf(reader, text), reader.command);
+}
+
+export function withFlagsOf(reader: Reader, text: Text): Text {
+  return mapMentions(text, ({ of, words }) => (of === 'flag' ? reader.flag(words) : undefined));
 }
 
 export function remediesFor(reader: Reader, hint: Hint | undefined): Remedy[] {
@@ -90,14 +93,14 @@ export function commandLine(command: AdvisedCommand): string {
 /** Renders a text for programs, with each command between backquotes. */
 export function rendered(text: Text): string {
   return linesOfText(text)
-    .map((line) => renderLine(line, line.length))
+    .map((line) => renderLine(line, false))
     .join('\n');
 }
 
 /** Renders a text for a pipe. A command that ends its line has no backquotes, so that the line can be copied to its end. */
 export function plainText(text: Text): string {
   return linesOfText(text)
-    .map((line) => renderLine(line, line.length - 1))
+    .map((line) => renderLine(line, true))
     .join('\n');
 }
 
@@ -106,10 +109,23 @@ export function asLines(texts: readonly Text[]): string {
   return texts.map((text) => `${plainText(text)}\n`).join('');
 }
 
-function renderLine(line: Line, bareAt: number): string {
-  const show = (piece: Line[number], at: number): string => {
+/** Returns the words that a role puts before the pieces of its line, and after them. */
+export function frameOf(role: Line['role']): readonly [before: string, after: string] {
+  return role === undefined ? ['', ''] : frames[role];
+}
+
+const frames = {
+  detail: ['  ', ''],
+  verbatim: ['    ', ''],
+  item: ['    - ', ''],
+  unnamed: ['    and ', ' more'],
+} as const;
+
+function renderLine(line: Line, endsBare: boolean): string {
+  const [[before, after], pieces] = [frameOf(line.role), wordsAndCommands(line)];
+  const shown = pieces.map((piece, at) => {
     if (typeof piece === 'string') return escapeLineEnds(piece);
-    return at === bareAt ? commandLine(piece) : `\`${commandLine(piece)}\``;
-  };
-  return line.map(show).join('');
+    return endsBare && at === pieces.length - 1 ? commandLine(piece) : `\`${commandLine(piece)}\``;
+  });
+  return before + shown.join('') + after;
 }

@@ -4,7 +4,7 @@
  * each of these sentences once.
  */
 
-import type { Text } from './advice.ts';
+import type { Text } from './text.ts';
 
 export const unavoidableRisks = {
   'unsaved-target':

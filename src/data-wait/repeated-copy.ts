@@ -2,9 +2,9 @@
 
 import type { Peer } from '../client/peer.ts';
 import { raiseReplicaBuffer } from '../cluster/remedies/remedy.ts';
-import { say, type Text } from '../core/advice.ts';
 import { TribError } from '../core/errors.ts';
-import { formatAddress } from '../protocol/text/addresses.ts';
+import { say, type Text } from '../core/text.ts';
+import { mention } from '../protocol/text/addresses.ts';
 
 export interface RepeatedCopy {
   readonly node: Peer;
@@ -13,10 +13,10 @@ export interface RepeatedCopy {
   readonly starts: number;
 }
 
-export function describeRepeatedCopy({ node, master, starts }: RepeatedCopy): { text: string; hint: Text } {
-  const [name, ofMaster] = [formatAddress(node.address), formatAddress(master.address)];
+export function describeRepeatedCopy({ node, master, starts }: RepeatedCopy): { text: Text; hint: Text } {
+  const [name, ofMaster] = [mention(node.address), mention(master.address)];
   return {
-    text: `The copy for ${name} has begun ${starts} times, and has got no further than before.`,
+    text: say`The copy for ${name} has begun ${starts} times, and has got no further than before.`,
     hint: say`Writes during a copy may overflow the client-output-buffer-limit of ${ofMaster}; its log says so. Raise that limit, and try again: ${raiseReplicaBuffer(master)}\nIf its log shows timeouts instead, raise repl-timeout on both nodes.`,
   };
 }

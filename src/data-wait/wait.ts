@@ -7,8 +7,9 @@ import type { Peer } from '../client/peer.ts';
 import type { ClientPool } from '../client/pool.ts';
 import { Interrupted, type TribError } from '../core/errors.ts';
 import { type Attempt, defaultPauseMs, poll } from '../core/poll.ts';
+import { say, type Text } from '../core/text.ts';
 import { note, type TribEvent } from '../events/events.ts';
-import { formatAddress } from '../protocol/text/addresses.ts';
+import { mention } from '../protocol/text/addresses.ts';
 import { type DataProgress, longAfterMs, stoppedAfterMs } from '../protocol/text/data-progress.ts';
 import { Probe } from './probe.ts';
 import { type RepeatedCopy, withRepeatedCopy } from './repeated-copy.ts';
@@ -42,7 +43,7 @@ export function stallLimit({ joinTimeoutMs }: { readonly joinTimeoutMs: number }
 }
 
 /** Returns the reason to keep waiting, without a full stop. */
-type WhyNot = (attempt: Attempt) => Promise<string | undefined>;
+type WhyNot = (attempt: Attempt) => Promise<Text | undefined>;
 
 /** The part of a context that a wait needs. */
 interface Waiter {
@@ -80,7 +81,7 @@ export class DataWait {
 
   /** Like `waitFor`: "already" if there was no reason to wait. Throws `giveUp` of the last reason, or Interrupted. */
   async until(
-    giveUp: (reason: string) => TribError,
+    giveUp: (reason: Text) => TribError,
     whyNot: WhyNot,
     pauseMs = defaultPauseMs,
   ): Promise<'done' | 'already'> {
@@ -113,7 +114,7 @@ export class DataWait {
     whyNot: WhyNot,
     pauseMs = defaultPauseMs,
     signal = this.#context.signal,
-  ): Promise<string | undefined> {
+  ): Promise<Text | undefined> {
     const ask = async (attempt: Attempt) => {
       // Only an attempt that begins after the timeout is the last, so that a slow one cannot use up the time.
       const isLast = attempt.count > 1 && (await this.isOverdue());
@@ -168,7 +169,7 @@ export class DataWait {
   }
 
   /** Like `stillWaiting`, but shows the progress of a node in place of the reason if there is any. */
-  show(reason: string, missing = 1): string {
+  show(reason: Text, missing = 1): Text {
     if (!this.showProgress(missing)) this.#context.emit({ type: 'waiting', missing, example: reason });
     return reason;
   }
@@ -180,19 +181,19 @@ export class DataWait {
     const { emit } = this.#context;
     if (this.elapsedMs >= longAfterMs && !this.#noted.has(current.milestone)) {
       this.#noted.add(current.milestone);
-      emit(note(`Waiting: ${current.text}.`));
+      emit(note(say`Waiting: ${current.text}.`));
     }
     emit({ type: 'waiting', missing, example: current.text });
     return true;
   }
 
   /** The work of the first node that has any. */
-  get #current(): { readonly milestone: string; readonly text: string } | undefined {
+  get #current(): { readonly milestone: string; readonly text: Text } | undefined {
     for (const { node } of this.#probes.size > 0 ? this.#workers() : []) {
       const progress = this.#probes.get(node.id)?.progress;
       // Under writes every replica has some lag, and the caller knows better whether that matters.
       if (progress?.phase !== undefined && progress.phase !== 'catch-up')
-        return { milestone: progress.milestone, text: `${formatAddress(node.address)} ${progress.text}` };
+        return { milestone: progress.milestone, text: say`${mention(node.address)} ${progress.text ?? ''}` };
     }
     return undefined;
   }

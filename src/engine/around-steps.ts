@@ -5,8 +5,9 @@
 
 import { ifFailed } from '../client/command.ts';
 import { uninterruptible } from '../context/context.ts';
-import { advice, say } from '../core/advice.ts';
+import { advice } from '../core/advice.ts';
 import { TribError } from '../core/errors.ts';
+import { say } from '../core/text.ts';
 import { note } from '../events/events.ts';
 import { leaveHandOvers } from '../move/atomic/hand-overs.ts';
 import type { MoveContext } from '../move/context.ts';
@@ -24,6 +25,7 @@ import { secureMoves } from '../move/recovery/secure.ts';
 import type { Plan, Step } from '../plan/plan.ts';
 import { stepsOf } from '../plan/steps/kinds.ts';
 import { nameOfRef } from '../plan/steps/step-kind.ts';
+import { mention } from '../protocol/text/addresses.ts';
 import { confirmPromotions } from '../steps/failover/confirm.ts';
 import { confirmNewMembers } from '../steps/new-members.ts';
 import type { TemporarySettings } from '../steps/temporary-settings.ts';
@@ -122,12 +124,12 @@ async function reuniteShards(context: ExecutionContext): Promise<void> {
   const { failovers, moveOptions, emit } = context;
   const steps = await failovers.reunions(context);
   for (const { node, master } of stepsOf(steps, 'replicate')) {
-    const split = `${nameOfRef(node)} has returned as a master beside its promoted replica ${nameOfRef(master)}.`;
+    const split = say`${mention(node)} has returned as a master beside its promoted replica ${mention(master)}.`;
     if (moveOptions.noPromote === true)
       throw new TribError('failed', split, {
         hint: say`With --no-promote, trib changes no role by itself. This makes them one shard again: ${advice`trib resume ${nameOfRef(master)}`}`,
       });
-    emit(note(`${split} trib moves its keys there, and makes it a replica.`));
+    emit(note(say`${split} trib moves its keys there, and makes it a replica.`));
   }
   for (const step of steps) {
     const finish = failovers.addedSteps.start(step);

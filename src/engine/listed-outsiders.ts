@@ -1,9 +1,11 @@
 /** Names the addresses that the operator has listed, and that a command leaves out because they are no members. Pure. */
+
 import { isAlone } from '../cluster/model/node-state.ts';
-import { type ClusterNode, nameOfNode, type Topology } from '../cluster/model/topology.ts';
+import type { ClusterNode, Topology } from '../cluster/model/topology.ts';
 import { TribError } from '../core/errors.ts';
+import { say } from '../core/text.ts';
 import { type TribEvent, warning } from '../events/events.ts';
-import { formatAddress, sameAddress } from '../protocol/text/addresses.ts';
+import { mention, sameAddress } from '../protocol/text/addresses.ts';
 
 function listedOutsiders({ outsiders = [], listed = [] }: Topology): ClusterNode[] {
   return outsiders.filter(({ address, view }) => view && listed.some((one) => sameAddress(one, address)));
@@ -11,7 +13,7 @@ function listedOutsiders({ outsiders = [], listed = [] }: Topology): ClusterNode
 
 export function outsiderWarnings(topology: Topology): TribEvent[] {
   return listedOutsiders(topology).map((node) =>
-    warning(`${nameOfNode(node)} is left out: it is not in the cluster of ${formatAddress(topology.seed)}.`),
+    warning(say`${mention(node)} is left out: it is not in the cluster of ${mention(topology.seed)}.`),
   );
 }
 
@@ -21,7 +23,7 @@ export function refuseSecondCluster(topology: Topology): void {
   if (other === undefined) return;
   throw new TribError(
     'usage',
-    `${formatAddress(topology.seed)} and ${nameOfNode(other)} are in different clusters.`,
+    say`${mention(topology.seed)} and ${mention(other)} are in different clusters.`,
     {
       hint: 'This command compares the nodes of one cluster. List only its addresses.',
     },

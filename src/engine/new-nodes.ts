@@ -6,6 +6,7 @@ import type { ClientPool } from '../client/pool.ts';
 import { isUp } from '../cluster/model/node-state.ts';
 import { nodeById, slotHolders } from '../cluster/model/topology.ts';
 import type { Context } from '../context/context.ts';
+import { rendered } from '../core/render.ts';
 import { restartedNewNodes } from '../plan/earlier/new-nodes.ts';
 import type { Plan } from '../plan/plan.ts';
 import type { CopySetup } from '../plan/steps/copy-setup.ts';
@@ -39,7 +40,9 @@ async function approvedCopies(facts: Facts, { options: { copySetup } }: Context)
   );
   if (approved.length === copies.length) return copies;
   const agrees =
-    typeof copySetup === 'function' ? await copySetup(copies.map(describeStep), copies) : copySetup;
+    typeof copySetup === 'function'
+      ? await copySetup(copies.map(describeStep).map(rendered), copies)
+      : copySetup;
   return agrees ? copies : approved;
 }
 

@@ -13,15 +13,17 @@ import {
 } from '../cluster/model/topology.ts';
 import { isLocked } from '../cluster/settings/write-lock.ts';
 import type { Context } from '../context/context.ts';
-import { advice, say } from '../core/advice.ts';
+import { advice } from '../core/advice.ts';
 import { filterAsync } from '../core/collections.ts';
 import { Interrupted, TribError } from '../core/errors.ts';
+import { say, type Text } from '../core/text.ts';
 import { describeRepeatedCopy } from '../data-wait/repeated-copy.ts';
 import { DataWait, joinLimit } from '../data-wait/wait.ts';
 import type { Worker } from '../data-wait/workers.ts';
 import { note, warning } from '../events/events.ts';
 import { operationTraits } from '../plan/operation-traits.ts';
 import { type Facts, isWritten, serversOf } from '../preflight/facts.ts';
+import { mention } from '../protocol/text/addresses.ts';
 import { type InfoFields, infoNumber } from '../protocol/text/info.ts';
 import { presenceOf } from '../survey/presence.ts';
 
@@ -49,11 +51,11 @@ export async function untilReplicasSync(facts: Facts, context: Context): Promise
   const wait = new DataWait(context, joinLimit(context), () => workers);
   for (const { master, replicas } of shardsBehind(facts)) {
     const name = nameOfNode(master);
-    const example = `a replica of ${name} is not in sync yet`;
+    const example = say`a replica of ${mention(name)} is not in sync yet`;
     workers = replicas.map((node) => ({ node, master }));
     let infos: InfoFields[] = [];
     let [sinceMs, waitMs] = [startMs, 0];
-    const whyNot = async (): Promise<string | undefined> => {
+    const whyNot = async (): Promise<Text | undefined> => {
       const [info = new Map(), ...others] = await Promise.all(
         [
           pool.at(master).info('replication', {}),
@@ -67,7 +69,7 @@ export async function untilReplicasSync(facts: Facts, context: Context): Promise
       // A copy that breaks gets the time to connect again.
       if (!Number.isFinite(waitMs)) sinceMs = clock.monotonicMs();
       if (clock.monotonicMs() - sinceMs >= waitMs) return undefined;
-      if (!hasWaited) emit(note(`Waiting: ${example}.`));
+      if (!hasWaited) emit(note(say`Waiting: ${example}.`));
       hasWaited = true;
       return wait.show(example);
     };
@@ -79,7 +81,7 @@ export async function untilReplicasSync(facts: Facts, context: Context): Promise
     const cause = copy
       ? say`${copy.text} ${copy.hint}`
       : say`To find the cause: ${advice`trib check ${name}`}`;
-    emit(warning(say`A replica of ${name} did not get in sync. ${cause}`));
+    emit(warning(say`A replica of ${mention(name)} did not get in sync. ${cause}`));
   }
   if (!hasWaited && linked.size === 0) return undefined;
   const nodes = topology.nodes.map((node) =>
@@ -107,7 +109,7 @@ async function refuseLastReplica(
   if ((await presenceOf(master, context, { timeoutMs: 1000 })) !== 'there')
     throw new TribError(
       'timeout',
-      `${name} has stopped answering, and ${namesOf(complete)} may have the only copy of its keys.`,
+      say`${mention(name)} has stopped answering, and ${namesOf(complete)} may have the only copy of its keys.`,
       {
         hint: say`See ${advice`trib check ${nameOfNode(complete[0] as ClusterNode)}`}`,
       },
@@ -115,7 +117,7 @@ async function refuseLastReplica(
   throw wait.explain(
     new TribError(
       'timeout',
-      `${name} would lose its last complete replica, because ${namesOf(staying)} did not get in sync.`,
+      say`${mention(name)} would lose its last complete replica, because ${namesOf(staying)} did not get in sync.`,
       {
         reason: 'replica-not-ready',
         hint: say`Try again when that copy is complete, or remove ${namesOf(staying)} first. To find the cause: ${advice`trib check ${name}`}`,

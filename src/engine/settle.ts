@@ -5,12 +5,13 @@
 
 import { describeState, loadingMasters } from '../cluster/model/node-state.ts';
 import { stillPassing } from '../cluster/model/readiness.ts';
-import { nameOfNode, type Topology } from '../cluster/model/topology.ts';
+import type { Topology } from '../cluster/model/topology.ts';
 import type { Context } from '../context/context.ts';
 import { type Attempt, growing } from '../core/poll.ts';
+import { say, type Text } from '../core/text.ts';
 import { DataWait, joinLimit } from '../data-wait/wait.ts';
 import { type Worker, workersIn } from '../data-wait/workers.ts';
-import type { Address } from '../protocol/text/addresses.ts';
+import { type Address, mention } from '../protocol/text/addresses.ts';
 import { type SurveyOptions, survey } from '../survey/survey.ts';
 
 /** Changes propagate within one or two node timeouts; a longer disagreement does not resolve itself. */
@@ -21,7 +22,7 @@ export const outageWaitMs = 2000;
 
 export interface Settling {
   /** What else to wait for, a clause each. */
-  readonly whyUnsettled?: (topology: Topology, elapsedMs: number) => readonly string[];
+  readonly whyUnsettled?: (topology: Topology, elapsedMs: number) => readonly Text[];
   /** How long to wait for nodes that load or are busy. Default: the join timeout, or while a load advances. */
   readonly loadingMs?: number;
   /** Default: the usual time of gossip. */
@@ -39,7 +40,7 @@ export async function surveySettled(
   let workers: Worker[] = [];
   const wait = new DataWait(context, joinLimit(context), () => workers);
   let loadedMs = 0;
-  const whyNot = async ({ elapsedMs }: Attempt): Promise<string | undefined> => {
+  const whyNot = async ({ elapsedMs }: Attempt): Promise<Text | undefined> => {
     topology = await survey(context.pool, seeds, { ...parts, waitMs: loadingMs });
     const loading = elapsedMs < loadingMs ? loadingMasters(topology) : [];
     // The time for gossip begins when the masters have loaded.
@@ -47,7 +48,7 @@ export async function surveySettled(
     const unsettled = whyUnsettled?.(topology, elapsedMs) ?? [];
     workers = workersIn(topology, unsettled.length > 0 ? topology.nodes : loading);
     const reasons = [
-      ...loading.map((node) => `${nameOfNode(node)} ${describeState(topology, node)}`),
+      ...loading.map((node) => say`${mention(node)} ${describeState(topology, node)}`),
       ...(elapsedMs - loadedMs < timeoutMs ? stillPassing(topology) : []),
       ...unsettled,
     ];

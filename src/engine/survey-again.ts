@@ -12,9 +12,10 @@ import {
   type Silence,
   type Topology,
 } from '../cluster/model/topology.ts';
-import { advice, joinText, say, type Text } from '../core/advice.ts';
+import { advice } from '../core/advice.ts';
 import { counted } from '../core/counted.ts';
 import { TribError } from '../core/errors.ts';
+import { joinText, say, type Text, withDetails } from '../core/text.ts';
 import { note, type TribEvent } from '../events/events.ts';
 import { Conflict } from '../jobs/conflict.ts';
 import { inventoriesOf } from '../move/journal/inventories.ts';
@@ -24,6 +25,7 @@ import { operationTraits } from '../plan/operation-traits.ts';
 import { nameOfRef, type Plan } from '../plan/plan.ts';
 import { stepsOf } from '../plan/steps/kinds.ts';
 import { idsOf, isBlank, type NodeRef } from '../plan/steps/step-kind.ts';
+import { mention } from '../protocol/text/addresses.ts';
 import { hasRestarted } from '../protocol/text/history.ts';
 import { NodesParser } from '../protocol/text/many-nodes.ts';
 import { findNodeAt } from '../survey/ask-node.ts';
@@ -53,12 +55,12 @@ export async function* surveyAgain(
   const heading = 'The cluster has changed since the plan was made:';
   const reasons = [...whyNotAsApproved(plan, approved, now), ...emptiedMasters(plan, approved, now)];
   if (reasons.length > 0) {
-    throw new Conflict(joinText([heading, ...changes, ...reasons], '\n  '), {
+    throw new Conflict(withDetails(heading, [...changes, ...reasons]), {
       unchanged: true,
       hint: 'Run the command again for a new plan.',
     });
   }
-  yield note([heading, ...changes, 'The plan still fits.'].join(' '));
+  yield note(joinText([heading, ...changes, 'The plan still fits.'], ' '));
   return now;
 }
 
@@ -84,7 +86,7 @@ function emptiedMasters({ operation, steps }: Plan, approved: Topology, now: Top
         view !== undefined &&
         hasRestarted(before, view) &&
         view.keyCount < before.keys
-        ? say`${nameOfRef(before)} has ${counted(view.keyCount, 'key')}, and had ${before.keys} before. Its replicas may still have the others: see ${advice`trib check ${nameOfRef(before)}`}.`
+        ? say`${mention(before)} has ${counted(view.keyCount, 'key')}, and had ${before.keys} before. Its replicas may still have the others: see ${advice`trib check ${nameOfRef(before)}`}.`
         : [];
     },
   );

@@ -7,11 +7,11 @@
 
 import type { ClusterNode } from '../cluster/model/topology.ts';
 import type { Context } from '../context/context.ts';
-import { say } from '../core/advice.ts';
 import { delay } from '../core/clock.ts';
 import { compareTexts } from '../core/compare-texts.ts';
 import { Interrupted } from '../core/errors.ts';
 import { type Attempt, poll } from '../core/poll.ts';
+import { say } from '../core/text.ts';
 import { note, type TribEvent } from '../events/events.ts';
 import { Conflict } from '../jobs/conflict.ts';
 import { NamedConnections } from '../jobs/named-connections.ts';

@@ -5,12 +5,13 @@ import { bindQuestion } from '../client/dial.ts';
 import { ClientPool } from '../client/pool.ts';
 import { type Context, stillWaiting } from '../context/context.ts';
 import type { OperationOptions } from '../context/options.ts';
-import { joinText, orWithFlag } from '../core/advice.ts';
+import { orWithFlag } from '../core/advice.ts';
 import { formatDuration } from '../core/duration.ts';
 import { TribError } from '../core/errors.ts';
 import { poll } from '../core/poll.ts';
+import { say, sentences, type Text, withDetails } from '../core/text.ts';
 import { note } from '../events/events.ts';
-import { type Address, formatAddress } from '../protocol/text/addresses.ts';
+import { type Address, mention } from '../protocol/text/addresses.ts';
 import { SharedAddress } from '../survey/addresses.ts';
 import { findNodeAt } from '../survey/ask-node.ts';
 
@@ -30,7 +31,7 @@ const replyTimeoutMs = 2000;
 export async function waitForNodes(
   addresses: readonly Address[],
   context: Context<WaitForNodesOptions>,
-  whatElse: (pool: ClientPool) => Promise<string[]> = async () => [],
+  whatElse: (pool: ClientPool) => Promise<Text[]> = async () => [],
 ): Promise<void> {
   const { clock, signal, emit } = context;
   const { waitForNodesMs } = context.options;
@@ -45,11 +46,11 @@ export async function waitForNodes(
     clock,
   );
   let suspectsBind = false;
-  const reasonsOf = (error: unknown): string[] => {
+  const reasonsOf = (error: unknown): Text[] => {
     suspectsBind ||= error instanceof TribError && error.remedies.includes(bindQuestion);
     return temporaryReason(error);
   };
-  const findMissing = async (): Promise<string[]> => {
+  const findMissing = async (): Promise<Text[]> => {
     suspectsBind = false;
     const asking = [...addresses.map((address) => whyLoading(pool, address)), whatElse(pool)];
     return (await Promise.all(asking.map((reasons) => reasons.catch(reasonsOf)))).flat();
@@ -61,11 +62,11 @@ export async function waitForNodes(
     pauseMs,
     until: (missing) => missing.length === 0,
     onWait: (missing, { count }) => {
-      if (count === 1) emit(note([`Waiting up to ${limit} for nodes.`, ...missing].join(' ')));
-      stillWaiting(context, missing[0] as string, missing.length);
+      if (count === 1) emit(note(sentences(`Waiting up to ${limit} for nodes.`, ...missing)));
+      stillWaiting(context, missing[0] as Text, missing.length);
     },
     giveUp: (missing) =>
-      new TribError('timeout', joinText([`Not all nodes are ready after ${limit}:`, ...missing], '\n  '), {
+      new TribError('timeout', withDetails(`Not all nodes are ready after ${limit}:`, missing), {
         unchanged: true,
         hint: [
           orWithFlag(
@@ -79,15 +80,15 @@ export async function waitForNodes(
 }
 
 /** Newer servers answer while they load; older ones make this throw. */
-async function whyLoading(pool: ClientPool, { host, port }: Address): Promise<string[]> {
+async function whyLoading(pool: ClientPool, { host, port }: Address): Promise<Text[]> {
   const { loadedPercent, address } = await findNodeAt(pool, { host, port }, { timeoutMs: replyTimeoutMs });
   if (loadedPercent === undefined) return [];
-  return [`${formatAddress(address)} is loading its data (${Math.floor(loadedPercent)} %).`];
+  return [say`${mention(address)} is loading its data (${Math.floor(loadedPercent)} %).`];
 }
 
-function temporaryReason(error: unknown): string[] {
+function temporaryReason(error: unknown): Text[] {
   // A node behind it has answered.
   if (error instanceof SharedAddress) return [];
-  if (isTemporary(error)) return [error.message];
+  if (isTemporary(error)) return [error.text];
   throw error;
 }

@@ -15,11 +15,12 @@ import { anySignal } from '../core/any-signal.ts';
 import { systemClock } from '../core/clock.ts';
 import { Interrupted, TribError } from '../core/errors.ts';
 import { systemRandom } from '../core/random.ts';
+import { say, type Text } from '../core/text.ts';
 import { note, type TribEvent } from '../events/events.ts';
 import { CrashWatch } from '../guards/crash-watch.ts';
 import { Job } from '../jobs/job.ts';
 import { nameJobsIn } from '../jobs/refuse-beside-jobs.ts';
-import { type Address, formatAddress } from '../protocol/text/addresses.ts';
+import { type Address, mention } from '../protocol/text/addresses.ts';
 import { Pace } from '../throttle/pace.ts';
 import { Channel } from './channel.ts';
 import { RunOutcome } from './outcome/outcome.ts';
@@ -157,10 +158,10 @@ function openContext<Options extends OperationOptions>(
   const jobId = Array.from({ length: 16 }, () => random.below(16).toString(16)).join('');
   const signal = anySignal(left, options.signal);
   const onWait = (node: Address, reason: string): void =>
-    emit({ type: 'retrying', node, reason, waitsFor: `${formatAddress(node)}: ${reason}` });
+    emit({ type: 'retrying', node, reason, waitsFor: say`${mention(node)}: ${reason}` });
   const isJoinTimeoutGiven = options.joinTimeoutMs !== undefined;
-  const onProgress = (example: string, isMilestone: boolean): void => {
-    if (isMilestone) emit(note(`Waiting: ${example}.`));
+  const onProgress = (example: Text, isMilestone: boolean): void => {
+    if (isMilestone) emit(note(say`Waiting: ${example}.`));
     emit({ type: 'waiting', missing: 1, example });
   };
   const learned = new Learned();

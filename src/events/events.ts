@@ -8,11 +8,11 @@ import type { Topology } from '../cluster/model/topology.ts';
 import type { Layout } from '../cluster/placement/layout.ts';
 import type { SettingDifference, SetupComparison, UserDifference } from '../cluster/settings/setup-diff.ts';
 import type { SlotReport } from '../cluster/slots/slot-report.ts';
-import { joinText, say, type Text } from '../core/advice.ts';
 import type { DataState } from '../core/data-state.ts';
 import type { TribError } from '../core/errors.ts';
 import type { NextCommand } from '../core/next.ts';
 import type { Reason } from '../core/reasons.ts';
+import { joinText, say, type Text } from '../core/text.ts';
 import type { BackupManifest } from '../plan/backup-manifest.ts';
 import type { MovingSlots } from '../plan/job-reports.ts';
 import type { KeyReport, ListedKey } from '../plan/key-reports.ts';
@@ -30,11 +30,9 @@ import type {
   Verification,
 } from '../plan/reports.ts';
 import type { NodeRef } from '../plan/steps/step-kind.ts';
-import { nameOfRef } from '../plan/steps/step-kind.ts';
 import type { SlotRange } from '../protocol/slots/slot-set.ts';
 import { SlotSet } from '../protocol/slots/slot-set.ts';
-import type { Address } from '../protocol/text/addresses.ts';
-import { formatAddress } from '../protocol/text/addresses.ts';
+import { type Address, formatAddress, mention } from '../protocol/text/addresses.ts';
 import type { GroupFinding } from '../sentinel/finding.ts';
 import type { Group } from '../sentinel/group.ts';
 import type { KeyLocation } from '../survey/key-location.ts';
@@ -79,8 +77,8 @@ export type TribEvent =
   | {
       readonly type: 'waiting';
       readonly missing: number;
-      readonly example: string;
-      readonly waitsFor?: string;
+      readonly example: Text;
+      readonly waitsFor?: Text;
     }
   /** Contents of the slots that a source is to give. */
   | {
@@ -113,8 +111,8 @@ export type TribEvent =
   | {
       readonly type: 'retrying';
       readonly node: Address;
-      readonly reason: string;
-      readonly waitsFor?: string | undefined;
+      readonly reason: Text;
+      readonly waitsFor?: Text | undefined;
     }
   /** The speed limits of the moves changed, from this terminal or another. null: no limit. */
   | {
@@ -365,11 +363,11 @@ export function doubtWarning(doubt: Doubt, message: Text): TribEvent {
 /** `cause`: a sentence that names the slots. `keyLines`: the keys in question, if they are known. */
 export function deletedKeysWarning(
   slots: Iterable<number>,
-  cause: string,
-  keyLines: readonly string[] = [],
+  cause: Text,
+  keyLines: readonly Text[] = [],
 ): Extract<TribEvent, { type: 'note' }> {
   const effect = `If a client has deleted such a key, it can be back${keyLines.length > 0 ? ':' : '.'}`;
-  const message = joinText([`${cause} ${effect}`, ...keyLines]);
+  const message = joinText([say`${cause} ${effect}`, ...keyLines]);
   return { type: 'note', severity: 'warning', message, revivedSlots: new SlotSet(slots).ranges() };
 }
 
@@ -403,15 +401,15 @@ export function finishedWithoutMoves(
 }
 
 /** The last events of an operation that found the wanted state. */
-export function unchanged(operation: Finished['operation'], state: string, tookMs: number): TribEvent[] {
+export function unchanged(operation: Finished['operation'], state: Text, tookMs: number): TribEvent[] {
   return [
-    note(`${state} Nothing was changed.`),
+    note(say`${state} Nothing was changed.`),
     { ...finishedWithoutMoves(operation, true, tookMs), unchanged: true },
   ];
 }
 
 /** No server shows whether it has saved before it stopped, and a count misses writes that came after it. */
 export function restartNote(master: NodeRef): TribEvent {
-  const message = `${nameOfRef(master)} has restarted meanwhile. Unless it was shut down cleanly, the latest writes of its clients may be lost. trib cannot check those.`;
+  const message = say`${mention(master)} has restarted meanwhile. Unless it was shut down cleanly, the latest writes of its clients may be lost. trib cannot check those.`;
   return { type: 'note', severity: 'note', message, restarted: master.address };
 }

@@ -1,31 +1,38 @@
 /** Adapts the advice in events to its reader, and renders it as the strings that JSON and the library document. Pure. */
 
 import type { Finding } from '../cluster/findings/finding.ts';
-import { hintText, type Remedy, type Text } from '../core/advice.ts';
+import { hintText, type Remedy } from '../core/advice.ts';
 import { commandLine, type Reader, remediesFor, rendered, textFor } from '../core/render.ts';
-import type { Account, Preflight, PreflightResult } from '../plan/reports.ts';
+import type { Text } from '../core/text.ts';
+import type { Account, Comparison, Difference, Preflight, PreflightResult } from '../plan/reports.ts';
 import type { GroupFinding } from '../sentinel/finding.ts';
 import type { TribEvent } from './events.ts';
 
-export interface ShownRemedy extends Pick<Remedy, 'discards' | 'alternative' | 'nodes'> {
+export interface ShownRemedy extends Pick<Remedy, 'alternative' | 'nodes'> {
   readonly action: NonNullable<Remedy['action']>;
   /** A sentence without its full stop. */
   readonly text: string;
   /** A command line. Words in upper case, such as HOST:PORT, are for the operator to fill in. */
   readonly command?: string;
+  /** What is lost by it: "the keys of slots 0-5460". */
+  readonly discards?: string;
 }
 
-export type ShownFinding<Kind = Finding> = Omit<Kind, 'remedies' | 'cure' | 'several'> & {
+export type ShownFinding<Kind = Finding> = Omit<Kind, 'message' | 'remedies' | 'cure' | 'several'> & {
+  /** A sentence that names nodes by address. */
+  readonly message: string;
   /** What to do, in this order. A symptom has none of its own. */
   readonly remedies?: readonly ShownRemedy[];
   /** The remedies, or those of its cause, as sentences with command lines between backquotes. */
   readonly cure?: string;
 };
 
-export interface RuleResult extends Pick<PreflightResult, 'outcome' | 'summary' | 'fact' | 'denied'> {
+export interface RuleResult extends Pick<PreflightResult, 'outcome' | 'fact' | 'denied'> {
   /** Name of the rule: "room". */
   readonly rule: string;
   readonly message: string;
+  /** A shorter message for terminals, which leaves out some of the nodes. */
+  readonly summary?: string;
   /** What the operator can do about it. */
   readonly remedy?: string;
 }
@@ -33,7 +40,21 @@ export interface RuleResult extends Pick<PreflightResult, 'outcome' | 'summary' 
 export type ShownPreflight = Omit<Preflight, 'results'> & { readonly results: readonly RuleResult[] };
 export type ShownAccount = Omit<Account, 'doubt'> & { readonly doubt?: string };
 
+export interface ShownDifference extends Omit<Difference, 'message'> {
+  /** A sentence. */
+  readonly message: string;
+}
+
+export interface ShownComparison {
+  readonly differences: readonly ShownDifference[];
+  /** Weak points of the layout itself: a sentence each. */
+  readonly notes: readonly string[];
+}
+
 interface ShownFields {
+  compared: ShownComparison;
+  waiting: { readonly example: string; readonly waitsFor?: string };
+  retrying: { readonly reason: string; readonly waitsFor?: string | undefined };
   checked: { readonly findings: readonly ShownFinding[] };
   'group-checked': { readonly findings: readonly ShownFinding<GroupFinding>[] };
   preflight: ShownPreflight;
@@ -88,6 +109,24 @@ export function shownEvent(event: TribEvent): ShownEvent {
       return { ...event, results: event.results.map(shownResult) };
     case 'accounted':
       return shownAccount(event);
+    case 'compared':
+      return { ...event, ...shownComparison(event) };
+    case 'waiting': {
+      const { waitsFor, ...rest } = event;
+      return {
+        ...rest,
+        example: rendered(event.example),
+        ...(waitsFor !== undefined && { waitsFor: rendered(waitsFor) }),
+      };
+    }
+    case 'retrying': {
+      const { waitsFor, ...rest } = event;
+      return {
+        ...rest,
+        reason: rendered(event.reason),
+        ...(waitsFor !== undefined && { waitsFor: rendered(waitsFor) }),
+      };
+    }
     case 'note': {
       const { unsaved: _, leavesSetting: __, ...shown } = event;
       return { ...shown, message: rendered(event.message) };
@@ -97,7 +136,14 @@ export function shownEvent(event: TribEvent): ShownEvent {
   }
 }
 
-export function shownFinding<Kind extends Pick<Finding, 'remedies' | 'cure' | 'several'>>({
+export function shownComparison({ differences, notes }: Comparison): ShownComparison {
+  return {
+    differences: differences.map((one) => ({ ...one, message: rendered(one.message) })),
+    notes: notes.map(rendered),
+  };
+}
+
+export function shownFinding<Kind extends Pick<Finding, 'message' | 'remedies' | 'cure' | 'several'>>({
   remedies,
   cure,
   several: _,
@@ -105,9 +151,10 @@ export function shownFinding<Kind extends Pick<Finding, 'remedies' | 'cure' | 's
 }: Kind): ShownFinding<Kind> {
   return {
     ...finding,
+    message: rendered(finding.message),
     ...(cure && { cure: rendered(hintText(cure, ' ')) }),
     ...(remedies && { remedies: remedies.map(shownRemedy) }),
-  };
+  } as ShownFinding<Kind>;
 }
 
 function shownRemedy({
@@ -122,7 +169,7 @@ function shownRemedy({
     action,
     text: rendered(text),
     ...(command && { command: commandLine(command) }),
-    ...(discards !== undefined && { discards }),
+    ...(discards !== undefined && { discards: rendered(discards) }),
     ...(alternative && { alternative }),
     ...(nodes && { nodes }),
   };
@@ -131,12 +178,19 @@ function shownRemedy({
 export function shownResult({
   rule = '',
   remedies,
+  summary,
   reason: _,
   brief: __,
   ...result
 }: PreflightResult): RuleResult {
   const remedy = remedies && { remedy: rendered(hintText(remedies, ' ')) };
-  return { rule, ...result, message: rendered(result.message), ...remedy };
+  return {
+    rule,
+    ...result,
+    message: rendered(result.message),
+    ...(summary && { summary: rendered(summary) }),
+    ...remedy,
+  };
 }
 
 export function shownAccount<T extends Account>({

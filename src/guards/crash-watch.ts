@@ -9,7 +9,8 @@ import type { NodeClient } from '../client/node-client.ts';
 import { OtherServer } from '../client/proof.ts';
 import type { Clock } from '../core/clock.ts';
 import { TribError } from '../core/errors.ts';
-import { formatAddress, sameAddress } from '../protocol/text/addresses.ts';
+import { say } from '../core/text.ts';
+import { mention, sameAddress } from '../protocol/text/addresses.ts';
 import { cutOf, isSameRun, replicationIdOf } from '../protocol/text/history.ts';
 import { type InfoFields, parseInfo } from '../protocol/text/info.ts';
 import { brandedVersion } from '../protocol/text/server-replies.ts';
@@ -102,9 +103,10 @@ async function stateOf({ client, runId }: Process): Promise<'runs' | 'ended' | '
 }
 
 function twoCrashes({ client, info, victim }: Process): TribError {
-  const [first, second] = [victim?.client ?? client, client].map(({ address }) => formatAddress(address));
-  const then = first === second ? 'again after its restart' : `then its successor ${second} did too`;
-  return new TribError('failed', `The master ${first} went down while it served trib, and ${then}.`, {
+  const [first, second] = [mention((victim?.client ?? client).address), mention(client.address)];
+  const then =
+    first.words === second.words ? 'again after its restart' : say`then its successor ${second} did too`;
+  return new TribError('failed', say`The master ${first} went down while it served trib, and ${then}.`, {
     hint: `trib has stopped, because its commands may be the cause, through a bug of the server (${brandedVersion(info)}). Look for a crash report in the server's log before you run it again.`,
   });
 }

@@ -13,8 +13,9 @@ import { type Clock, delay } from '../core/clock.ts';
 import { counted } from '../core/counted.ts';
 import { escapeKey } from '../core/escape.ts';
 import { growing, poll } from '../core/poll.ts';
+import { say } from '../core/text.ts';
 import { doubtWarning, type TribEvent } from '../events/events.ts';
-import { type Address, formatAddress } from '../protocol/text/addresses.ts';
+import { type Address, formatAddress, mention } from '../protocol/text/addresses.ts';
 import { hostOfClient, type ListedClient, parseClients } from '../protocol/text/client-list.ts';
 import { hasNotConnected } from '../protocol/text/server-replies.ts';
 
@@ -122,7 +123,7 @@ export class LateKeys {
       ids ??= new Set(clients.map(({ id }) => id));
       return this.#areOthers(clients, ids, abandoned);
     };
-    const reason = `a MIGRATE from ${source} has broken off, and its keys can still arrive`;
+    const reason = say`a MIGRATE from ${mention(source)} has broken off, and its keys can still arrive`;
     const result = await poll(isGone, {
       ...{ clock, signal: caller.lost?.signal, timeoutMs: limitMs, pauseMs: growing(50, 1000) },
       until: (found) => found !== false,
@@ -132,7 +133,7 @@ export class LateKeys {
           type: 'retrying',
           node: target.address,
           reason,
-          waitsFor: `keys that may still be on their way to ${formatAddress(target.address)}`,
+          waitsFor: say`keys that may still be on their way to ${mention(target.address)}`,
         }),
     });
     // The next attempt of the move deals with them.
@@ -165,6 +166,6 @@ function canArrive(
   const names = [...keys.slice(0, maxNames).map(escapeKey), ...(keys.length > maxNames ? ['...'] : [])];
   return doubtWarning(
     'late-keys',
-    `A MIGRATE from ${source} has broken off, and ${formatAddress(target.address)} ${why}. If it arrives late, it can bring back the old values of ${counted(keys.length, 'key')}: ${names.join(', ')}`,
+    say`A MIGRATE from ${mention(source)} has broken off, and ${mention(target.address)} ${why}. If it arrives late, it can bring back the old values of ${counted(keys.length, 'key')}: ${names.join(', ')}`,
   );
 }

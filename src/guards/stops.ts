@@ -3,12 +3,13 @@
 import { GaveUp } from '../client/command.ts';
 import { namesOf } from '../cluster/model/topology.ts';
 import type { Memory } from '../cluster/settings/memory.ts';
-import { orWithFlag, say, type Text } from '../core/advice.ts';
+import { orWithFlag } from '../core/advice.ts';
 import { byteCount } from '../core/byte-count.ts';
 import { counted } from '../core/counted.ts';
 import { TribError } from '../core/errors.ts';
+import { say, sentences, type Text } from '../core/text.ts';
 import type { Checks } from '../losses/judge/samples.ts';
-import { type Address, formatAddress } from '../protocol/text/addresses.ts';
+import { type Address, formatAddress, mention } from '../protocol/text/addresses.ts';
 import type { LiveReplica } from './replica-offsets.ts';
 
 export class ReplicasBehind extends GaveUp {
@@ -17,7 +18,7 @@ export class ReplicasBehind extends GaveUp {
     const behind = replicas.filter((replica) => replica.offset < offset);
     super(
       'timeout',
-      `${behind.length < replicas.length ? 'Not every' : 'No'} replica of ${formatAddress(target)} has caught up within ${Math.round(waitedMs / 100) / 10} s: ${namesOf(behind)}.`,
+      say`${behind.length < replicas.length ? 'Not every' : 'No'} replica of ${mention(target)} has caught up within ${Math.round(waitedMs / 100) / 10} s: ${namesOf(behind)}.`,
       {
         reason: 'replica-not-ready',
         hint: orWithFlag(
@@ -39,7 +40,7 @@ export function keysEvicted(
   target: Address,
   keys: number,
   { limitBytes, policy }: Memory,
-  whyStore = '',
+  whyStore?: Text,
   original?: Original,
 ): TribError {
   const loss = original
@@ -48,7 +49,10 @@ export function keysEvicted(
   const limit = Number.isFinite(limitBytes) ? ` of ${byteCount(limitBytes)} (${policy})` : '';
   return new KeysEvicted(
     'failed',
-    `${formatAddress(target)} has evicted ${counted(keys, 'key')} at its maxmemory${limit}. ${whyStore}`.trim(),
+    sentences(
+      say`${mention(target)} has evicted ${counted(keys, 'key')} at its maxmemory${limit}.`,
+      whyStore,
+    ),
     {
       reason: 'keys-lost',
       node: formatAddress(target),
@@ -68,7 +72,7 @@ export class KeysDropped extends TribError {
       node: formatAddress(target),
       hint:
         hint ??
-        `See the log of ${formatAddress(target)} before you send it more keys. A backup may have the lost ones.`,
+        say`See the log of ${mention(target)} before you send it more keys. A backup may have the lost ones.`,
     });
   }
 }
@@ -80,13 +84,13 @@ export function keysDropped(
   const percent = Math.round((1000 * arrivals.missing) / arrivals.asked) / 10;
   return new KeysDropped(
     target,
-    `${formatAddress(target)} loses keys that it has acknowledged: ${arrivals.missing} of ${arrivals.asked} sampled keys (${percent}%) were missing right after their arrival. In as much time afterwards, ${control.missing} of ${control.asked} vanished.`,
+    say`${mention(target)} loses keys that it has acknowledged: ${arrivals.missing} of ${arrivals.asked} sampled keys (${percent}%) were missing right after their arrival. In as much time afterwards, ${control.missing} of ${control.asked} vanished.`,
   );
 }
 
 /** `detail`: the reply of the master, or a sentence about it. */
 export function outOfMemory(target: Address, detail: string): TribError {
-  return new TribError('failed', `${formatAddress(target)} is out of memory (maxmemory): ${detail}`, {
+  return new TribError('failed', say`${mention(target)} is out of memory (maxmemory): ${detail}`, {
     reason: 'no-room',
     node: formatAddress(target),
     hint: 'Raise its maxmemory before you continue.',

@@ -19,11 +19,12 @@ import type { TribError } from '../core/errors.ts';
 import { type Attempt, poll } from '../core/poll.ts';
 import type { Random } from '../core/random.ts';
 import { Semaphore } from '../core/semaphore.ts';
+import { say, type Text } from '../core/text.ts';
 import { DataWait, limitOf } from '../data-wait/wait.ts';
 import { note, type TribEvent } from '../events/events.ts';
 import type { KeyBatch } from '../losses/judge/unconfirmed.ts';
 import { defaultReplicaTimeoutMs, type SafetyOptions } from '../plan/plan.ts';
-import { type Address, formatAddress } from '../protocol/text/addresses.ts';
+import { type Address, mention } from '../protocol/text/addresses.ts';
 import { type Reading, readingOf } from '../protocol/text/history.ts';
 import { type InfoFields, parseInfo } from '../protocol/text/info.ts';
 import { linesIn, nodesQuestion } from '../survey/cluster-nodes.ts';
@@ -51,7 +52,7 @@ const reportAfterMs = 1000;
 export interface GuardOptions extends SafetyOptions {
   readonly mayEvict: (nodeId: string) => boolean;
   /** A sentence, if the node must not evict because its policy differs from that of its source. */
-  readonly whyStore?: (nodeId: string) => string | undefined;
+  readonly whyStore?: (nodeId: string) => Text | undefined;
   /** Says what still has the keys that the plan copies. Absent if the plan moves them. */
   readonly original?: Original | undefined;
   /** About how many keys the plan gives to a node. */
@@ -313,13 +314,13 @@ export class TargetGuard {
     const { clock } = this.#pool;
     const limit = limitOf(this.#options.replicaTimeoutMs, defaultReplicaTimeoutMs);
     const workers = () => this.#offsets.peers.map((node) => ({ node, master: this }));
-    const name = formatAddress(this.address);
+    const name = mention(this.address);
     let wait: DataWait | undefined;
     let isReported = false;
     const check = async ({ count }: Attempt): Promise<boolean> => {
       if (count > 1) await this.#checkIfUseful();
       if (isReady()) return true;
-      if (lost?.signal.aborted === true) throw new NotNow(`The move to ${name} was ended by a failover.`);
+      if (lost?.signal.aborted === true) throw new NotNow(say`The move to ${name} was ended by a failover.`);
       // Batches that are still on their way are not the fault of a replica.
       const isBehind = this.#pending.some(({ offset }) => offset !== undefined);
       wait = isBehind
@@ -337,8 +338,8 @@ export class TargetGuard {
       if (this.#behind !== undefined) throw this.#behind;
       if (waitedMs > reportAfterMs && !isReported) {
         isReported = true;
-        const reason = `waiting up to ${limit.timeoutMs / 1000} s for a replica of ${name} to catch up`;
-        const waitsFor = `a replica of ${name} to catch up (up to ${limit.timeoutMs / 1000} s)`;
+        const reason = say`waiting up to ${limit.timeoutMs / 1000} s for a replica of ${name} to catch up`;
+        const waitsFor = say`a replica of ${name} to catch up (up to ${limit.timeoutMs / 1000} s)`;
         emit({ type: 'retrying', node: this.address, reason, waitsFor });
       }
       return false;
@@ -346,7 +347,7 @@ export class TargetGuard {
     await poll(check, { clock, pauseMs: (pauses) => Math.min(pauses - 1, checkEveryMs) });
     if (!this.#hasLostReplicas) return;
     this.#hasLostReplicas = false;
-    emit(note(`${name} no longer has a live replica.`));
+    emit(note(say`${name} no longer has a live replica.`));
   }
 
   async #check(): Promise<void> {

@@ -1,6 +1,7 @@
 /** Marks the refusals that another process causes. */
-import type { Text } from '../core/advice.ts';
+
 import { TribError, type TribErrorOptions } from '../core/errors.ts';
+import type { Text } from '../core/text.ts';
 
 /** Another process changes the cluster, or has just done so. A new plan may succeed. */
 export class Conflict extends TribError {

@@ -5,9 +5,11 @@ import { findProblems } from '../cluster/findings/health.ts';
 import type { Topology } from '../cluster/model/topology.ts';
 import { seedsOf } from '../cluster/remedies/remedy.ts';
 import { answeringMasters } from '../cluster/slots/slot-facts.ts';
-import { advice, joinText, orWithFlag, say } from '../core/advice.ts';
+import { advice, orWithFlag } from '../core/advice.ts';
 import { TribError } from '../core/errors.ts';
+import { joinText, say } from '../core/text.ts';
 import { nameOfRef } from '../plan/steps/step-kind.ts';
+import { mention } from '../protocol/text/addresses.ts';
 import { Conflict } from './conflict.ts';
 import type { JobContext } from './job.ts';
 import { describeJob } from './job-text.ts';
@@ -39,7 +41,7 @@ export async function refuseBesideSync({ pool, clock }: JobContext, topology: To
     reason: 'another-run-active',
     unchanged: true,
     hint: orWithFlag(
-      'An import deletes the keys on its source, and a sync from there would delete them in the cluster too. Stop the sync, or add --copy.',
+      say`An import deletes the keys on its source, and a sync from there would delete them in the cluster too. Stop the sync, or add --copy.`,
       '--copy',
     ),
   });
@@ -82,7 +84,7 @@ const besideSync =
  */
 export function lockHeld(node: Peer, operation: string | undefined, from: string): TribError {
   return new Conflict(
-    `*** Another trib process (${operation}, from ${from}) is changing ${nameOfRef(node)}.`,
+    say`*** Another trib process (${operation ?? 'unknown'}, from ${from}) is changing ${mention(node)}.`,
     {
       reason: 'another-run-active',
       node: nameOfRef(node),

@@ -7,12 +7,12 @@ import { ifFailed } from '../client/command.ts';
 import type { Peer } from '../client/peer.ts';
 import type { ClientPool } from '../client/pool.ts';
 import { Subscription } from '../client/subscription.ts';
-import { say } from '../core/advice.ts';
 import { within } from '../core/clock.ts';
 import { compareTexts } from '../core/compare-texts.ts';
 import { TribError } from '../core/errors.ts';
 import { poll } from '../core/poll.ts';
 import { systemRandom } from '../core/random.ts';
+import { say } from '../core/text.ts';
 import type { RunningJob } from '../plan/job-reports.ts';
 import {
   type Answer,

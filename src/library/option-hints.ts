@@ -1,8 +1,9 @@
 /** Rewrites advice for programs, which have options in place of flags, and take no password from the environment. Pure. */
 
-import { type Remedy, say } from '../core/advice.ts';
+import type { Remedy } from '../core/advice.ts';
 import { TribError } from '../core/errors.ts';
 import type { Reason } from '../core/reasons.ts';
+import { say } from '../core/text.ts';
 import { optionFor } from './names.ts';
 
 const options = 'the option credentials, or sourceCredentials for the source of a copy';

@@ -2,14 +2,14 @@
 
 import type { Topology } from '../cluster/model/topology.ts';
 import { seedsOf } from '../cluster/remedies/remedy.ts';
-import { joinText } from '../core/advice.ts';
 import { counted } from '../core/counted.ts';
 import { TribError } from '../core/errors.ts';
+import { joinText, say, type Text } from '../core/text.ts';
 import { RunOutcome } from '../engine/outcome/outcome.ts';
 import { reasonOfShortfall, wordsOfShortfall } from '../engine/outcome/shortfall.ts';
 import type { Finished, TribEvent } from '../events/events.ts';
 import { type ShownEvent, shownEvent } from '../events/shown-events.ts';
-import { formatAddress } from '../protocol/text/addresses.ts';
+import { mention } from '../protocol/text/addresses.ts';
 import type { Findings } from './findings.ts';
 import { withOptionHints } from './option-hints.ts';
 
@@ -21,7 +21,7 @@ export class ResultCollector<Found> {
   readonly #outcome = new RunOutcome();
   readonly #kept: ShownEvent[] = [];
   readonly #warnings: string[] = [];
-  #firstRefusal: string | undefined;
+  #firstRefusal: Text | undefined;
   #acceptances = 0;
   #topology: Topology | undefined;
   #finished: Finished | undefined;
@@ -41,7 +41,7 @@ export class ResultCollector<Found> {
       this.#kept.push(shown);
     if (shown.type === 'note' && shown.severity === 'warning') this.#warnings.push(shown.message);
     if (event.type === 'replied' && !event.ok)
-      this.#firstRefusal ??= `${formatAddress(event.node)}: ${String(event.reply)}`;
+      this.#firstRefusal ??= say`${mention(event.node)}: ${String(event.reply)}`;
     if (event.type === 'replied' && event.ok) this.#acceptances++;
     if ('topology' in event) this.#topology = event.topology;
     if (event.type === 'finished') this.#finished = event;

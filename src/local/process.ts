@@ -10,7 +10,7 @@ import { asFailure, ifFailed, ReplyError } from '../client/command.ts';
 import { Connection } from '../client/connection.ts';
 import { isRefused } from '../client/dial.ts';
 import type { TlsSettings } from '../client/tls.ts';
-import { advice, say } from '../core/advice.ts';
+import { advice } from '../core/advice.ts';
 import type { Clock } from '../core/clock.ts';
 import { TribError } from '../core/errors.ts';
 import {
@@ -22,6 +22,7 @@ import {
   stillRuns,
 } from '../core/platform/processes.ts';
 import { type Attempt, poll } from '../core/poll.ts';
+import { say } from '../core/text.ts';
 import type { Credentials } from '../protocol/text/addresses.ts';
 import { type InfoFields, infoNumber, parseInfo } from '../protocol/text/info.ts';
 import { childEnvironment } from './child-environment.ts';

@@ -9,16 +9,17 @@ import { type Peer, peerOfLine } from '../client/peer.ts';
 import { OtherServer } from '../client/proof.ts';
 import { isFailing } from '../cluster/model/merge.ts';
 import { joinLimits } from '../context/context.ts';
-import { advice, say } from '../core/advice.ts';
+import { advice } from '../core/advice.ts';
 import { listOf } from '../core/counted.ts';
 import { TribError } from '../core/errors.ts';
 import { poll } from '../core/poll.ts';
 import { asClause } from '../core/sentence.ts';
+import { say, type Text } from '../core/text.ts';
 import { Conflict } from '../jobs/conflict.ts';
 import type { MoveSlots, Shard } from '../plan/plan.ts';
 import type { NodeRef } from '../plan/steps/step-kind.ts';
-import { formatRanges, rangesOf, SlotSet } from '../protocol/slots/slot-set.ts';
-import { type Address, formatAddress } from '../protocol/text/addresses.ts';
+import { rangesOf, SlotSet, slotList } from '../protocol/slots/slot-set.ts';
+import { type Address, formatAddress, mention } from '../protocol/text/addresses.ts';
 import { hasRestarted } from '../protocol/text/history.ts';
 import type { InfoFields } from '../protocol/text/info.ts';
 import type { NodeLine } from '../protocol/text/nodes.ts';
@@ -96,7 +97,7 @@ export async function refuseRestarted(
     const runId = await ends[end].runId();
     if (!hasRestarted(ends[`${end}Info`], { runId })) continue;
     ends.lost.abort();
-    throw new EndChanged(`${formatAddress(ends[end].address)} has restarted.`);
+    throw new EndChanged(say`${mention(ends[end].address)} has restarted.`);
   }
 }
 
@@ -136,7 +137,7 @@ async function prepare(own: Connected, context: MoveContext): Promise<Prepared> 
     ...joinLimits(context),
     until: ({ obstacle }) => obstacle === undefined,
     giveUp: ({ obstacle }) =>
-      new TribError('unsafe', `Slots cannot be moved safely: ${obstacle}.`, {
+      new TribError('unsafe', say`Slots cannot be moved safely: ${obstacle ?? ''}.`, {
         reason: 'cluster-unsettled',
         hint: 'Every master must know the source and the target. A removed node cannot rejoin for 60 s.',
       }),
@@ -185,7 +186,7 @@ async function surveyEnds({ step, source, target }: Connected, context: MoveCont
     await reclaimSlots({ step, target }, unclaimed, context);
     return {
       ...found,
-      obstacle: `${formatAddress(target.address)} did not serve all slots of its former master`,
+      obstacle: say`${mention(target.address)} did not serve all slots of its former master`,
     };
   }
   const reasons = await Promise.all(others.map((other) => whyOtherNotReady(step, other)));
@@ -197,14 +198,14 @@ async function surveyEnds({ step, source, target }: Connected, context: MoveCont
 }
 
 /** Why another master is not ready. One that is down may be about to fail over. */
-async function whyOtherNotReady(step: MoveSlots, other: NodeClient): Promise<string | undefined> {
+async function whyOtherNotReady(step: MoveSlots, other: NodeClient): Promise<Text | undefined> {
   try {
     return whyNotReady(step, other.address, await fetchNodes(other));
   } catch (error) {
-    if (error instanceof OtherServer) return asClause(error.message);
-    if (error instanceof NotNow) return error.message;
+    if (error instanceof OtherServer) return asClause(error.text);
+    if (error instanceof NotNow) return error.text;
     if (error instanceof ConnectionLost || (error instanceof TribError && error.code === 'timeout'))
-      return `${formatAddress(other.address)} is unreachable`;
+      return say`${mention(other.address)} is unreachable`;
     throw error;
   }
 }
@@ -240,13 +241,13 @@ function otherMasters(step: MoveSlots, lines: readonly NodeLine[]): Peer[] {
 }
 
 /** Why the node at `address` is not ready; undefined if it knows both ends as masters. */
-function whyNotReady(step: MoveSlots, address: Address, lines: readonly NodeLine[]): string | undefined {
+function whyNotReady(step: MoveSlots, address: Address, lines: readonly NodeLine[]): Text | undefined {
   for (const end of [step.source, step.target]) {
     const line = lines.find(({ id }) => id === end.id);
-    const name = formatAddress(end.address);
-    if (line === undefined) return `${formatAddress(address)} does not know ${name}`;
-    if (!isMaster(line)) return `${formatAddress(address)} does not see ${name} as a master`;
-    if (line.flags.includes('fail')) return `${formatAddress(address)} sees ${name} as failing`;
+    const name = mention(end.address);
+    if (line === undefined) return say`${mention(address)} does not know ${name}`;
+    if (!isMaster(line)) return say`${mention(address)} does not see ${name} as a master`;
+    if (line.flags.includes('fail')) return say`${mention(address)} sees ${name} as failing`;
   }
   return undefined;
 }
@@ -258,9 +259,9 @@ export function unfinishedSlots(step: MoveSlots, views: Views): Map<number, Slot
   const all = [...SlotSet.fromRanges(step.slots)];
   const foreign = all.filter((slot) => ['foreign', 'unclaimed'].includes(stateOf(slot)));
   if (foreign.length > 0) {
-    const names = `${formatAddress(source.address)} nor ${formatAddress(target.address)}`;
+    const names = say`${mention(source.address)} nor ${mention(target.address)}`;
     throw new Conflict(
-      `Slots ${formatRanges(rangesOf(foreign), ',')} belong to neither ${names}, or are open towards another node.`,
+      say`Slots ${slotList(rangesOf(foreign))} belong to neither ${names}, or are open towards another node.`,
       {
         hint: say`If a move of them was interrupted, finish it first: ${advice`trib resume ${formatAddress(source.address)}`}. Otherwise the cluster has changed since the plan was made. Make a new plan.`,
       },
@@ -271,21 +272,21 @@ export function unfinishedSlots(step: MoveSlots, views: Views): Map<number, Slot
 
 /** Throws a TribError ("unsafe") if the target cannot take keys. The preflight lets empty slots pass, and an end may have failed over since. */
 export async function refuseUnfitTarget({ source, target, sourceInfo, targetInfo }: Ends): Promise<void> {
-  const [from, to] = [formatAddress(source.address), formatAddress(target.address)];
+  const [from, to] = [mention(source.address), formatAddress(target.address)];
   const lacking = await lackingDatabases(target, await databasesOf(source));
   if (lacking.length > 0)
     throw new TribError(
       'unsafe',
-      `${from} has keys in ${listOf('database', lacking)}, which ${to} does not have.`,
+      say`${from} has keys in ${listOf('database', lacking)}, which ${mention(to)} does not have.`,
       {
         reason: 'incompatible',
-        hint: `None of its slots were moved. Set cluster-databases of ${to} as on ${from}, then restart ${to}.`,
+        hint: say`None of its slots were moved. Set cluster-databases of ${mention(to)} as on ${from}, then restart ${mention(to)}.`,
       },
     );
-  const [written, read] = [sourceInfo, targetInfo].map(brandedVersion);
+  const [written, read] = [brandedVersion(sourceInfo), brandedVersion(targetInfo)];
   if (written === read || (await readsFormatOf(source, target)) !== false) return;
-  throw new TribError('unsafe', `${to} (${read}) cannot read the keys of ${from} (${written}).`, {
+  throw new TribError('unsafe', say`${mention(to)} (${read}) cannot read the keys of ${from} (${written}).`, {
     reason: 'incompatible',
-    hint: `None of its slots were moved. ${remedyForFormat(to, sourceInfo, targetInfo)}`,
+    hint: say`None of its slots were moved. ${remedyForFormat(to, sourceInfo, targetInfo)}`,
   });
 }

@@ -6,11 +6,12 @@
 import { ConnectionLost, ifExpected } from '../client/command.ts';
 import { type StepOutcome, uninterruptible } from '../context/context.ts';
 import { TribError } from '../core/errors.ts';
+import { say } from '../core/text.ts';
 import { KeysDropped } from '../guards/stops.ts';
 import type { Shard } from '../plan/plan.ts';
 import type { MoveSlots } from '../plan/steps/move-slots.ts';
-import { nameOfRef } from '../plan/steps/step-kind.ts';
 import { SlotSet } from '../protocol/slots/slot-set.ts';
+import { mention } from '../protocol/text/addresses.ts';
 import { runIdOf } from '../protocol/text/history.ts';
 import { hasAppendOnlyFile } from '../protocol/text/info.ts';
 import { hasBug } from '../protocol/text/releases.ts';
@@ -115,7 +116,7 @@ async function moveBetween(
     const runId = runIdOf(ends.targetInfo) ?? '';
     protectTarget(ends, shards[1], context);
     if (await context.failovers.demotes(step.target, runId))
-      throw new EndChanged(`${nameOfRef(step.target)} has failed over.`);
+      throw new EndChanged(say`${mention(step.target)} has failed over.`);
     const outcome = states.size === 0 ? 'already' : 'done';
     const held = await recover(ends, views, states, recovering);
     await reviewMaster(step.source.id, ends.sourceInfo, context);

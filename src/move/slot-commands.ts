@@ -3,10 +3,11 @@
 import { type Command, isBarred, type Reply, ReplyError, refusal } from '../client/command.ts';
 import type { NodeClient } from '../client/node-client.ts';
 import { isWaitedFor } from '../client/waiting.ts';
-import { advice, say } from '../core/advice.ts';
+import { advice } from '../core/advice.ts';
 import { inChunks } from '../core/collections.ts';
 import { TribError } from '../core/errors.ts';
-import { formatAddress } from '../protocol/text/addresses.ts';
+import { say } from '../core/text.ts';
+import { mention } from '../protocol/text/addresses.ts';
 import type { InfoFields } from '../protocol/text/info.ts';
 import {
   isNotMasterError,
@@ -69,7 +70,7 @@ export async function sendAtomically(
   refuseAny(client, sent, replies);
   const results = replies.at(-1);
   if (!Array.isArray(results))
-    throw new TribError('failed', `${formatAddress(client.address)} did not execute a transaction.`);
+    throw new TribError('failed', say`${mention(client.address)} did not execute a transaction.`);
   refuseAny(client, commands, results);
 }
 
@@ -129,7 +130,7 @@ export function refuseAny(client: NodeClient, commands: readonly Command[], repl
     const reply = replies[index];
     if (!(reply instanceof ReplyError)) continue;
     if (isNotMasterError(reply.message)) {
-      throw new TribError('unsafe', `${formatAddress(client.address)} is no longer a master.`, {
+      throw new TribError('unsafe', say`${mention(client.address)} is no longer a master.`, {
         hint: say`It failed over while slots were moving. See ${advice`trib check`}, then make a new plan.`,
       });
     }
@@ -142,7 +143,7 @@ export class SetSlotNotReplicated extends TribError {
   constructor({ address }: NodeClient) {
     super(
       'failed',
-      `${formatAddress(address)} refused CLUSTER SETSLOT, because a replica does not acknowledge it (NOREPLICAS).`,
+      say`${mention(address)} refused CLUSTER SETSLOT, because a replica does not acknowledge it (NOREPLICAS).`,
       {
         hint: 'This server changes slots only together with its replicas. Continue when that replica is in sync, or stop it. If its machine has failed, allow CLIENT KILL, or wait for repl-timeout.',
       },

@@ -1,14 +1,15 @@
 /** Cleans up after a move that cannot go on, although both its ends are still masters. */
 
 import { ifFailed, ReplyError } from '../client/command.ts';
-import { advice, asAlternative, asState, say } from '../core/advice.ts';
+import { advice, asAlternative, asState } from '../core/advice.ts';
 import { TribError } from '../core/errors.ts';
+import { say } from '../core/text.ts';
 import { ReplicasBehind } from '../guards/stops.ts';
 import { closeAbandoned } from '../jobs/late-commands.ts';
 import type { MoveSlots } from '../plan/plan.ts';
 import { stepsOf } from '../plan/steps/kinds.ts';
-import { formatRanges, rangesOf, SlotSet } from '../protocol/slots/slot-set.ts';
-import { formatAddress } from '../protocol/text/addresses.ts';
+import { rangesOf, SlotSet, slotList } from '../protocol/slots/slot-set.ts';
+import { formatAddress, mention } from '../protocol/text/addresses.ts';
 import { isMaster, ownLineOf } from '../protocol/text/nodes.ts';
 import { replicatesSetSlot } from '../protocol/text/server-replies.ts';
 import { countKeys } from '../survey/slot-keys.ts';
@@ -34,7 +35,7 @@ export function refuseToEmptyAfterLoss(
   if (owned.within(planned).size < owned.size) return;
   throw new MoveStopped(
     'failed',
-    `The move has stopped, because its end would overwrite the files of ${formatAddress(source.address)}.`,
+    say`The move has stopped, because its end would overwrite the files of ${mention(source.address)}.`,
     {
       reason: 'data-at-risk',
       hint: 'Copy the files of the source before you continue. Some slots may be open; clients can use them.',
@@ -52,7 +53,7 @@ export async function stopMove(step: MoveSlots, error: TribError, context: MoveC
       ? [asState(noOpenSlot)]
       : [
           asState(
-            `Slots ${formatRanges(rangesOf(open), ',')} stay open; clients reach their keys on both masters.`,
+            say`Slots ${slotList(rangesOf(open))} stay open; clients reach their keys on both masters.`,
           ),
           asAlternative(say`To undo their move: ${advice`trib fix ${source} --roll-back`}`),
         ];

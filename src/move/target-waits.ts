@@ -3,9 +3,10 @@
 import { isTemporary } from '../client/command.ts';
 import type { NodeClient } from '../client/node-client.ts';
 import { type StepContext, stillWaiting, waitFor } from '../context/context.ts';
-import { advice, say } from '../core/advice.ts';
+import { advice } from '../core/advice.ts';
 import { TribError } from '../core/errors.ts';
-import { formatAddress } from '../protocol/text/addresses.ts';
+import { say } from '../core/text.ts';
+import { formatAddress, mention } from '../protocol/text/addresses.ts';
 
 /**
  * A master refuses clients for some seconds after it has joined, but takes slots anyway. Does not wait if the source
@@ -20,12 +21,16 @@ export async function untilTargetServes(
   const isDown = async (client: NodeClient): Promise<boolean> =>
     String(await client.callOrFail(['CLUSTER', 'INFO'], { repeatable: true })).includes('cluster_state:fail');
   const giveUp = () =>
-    new TribError('timeout', `${name} refuses clients (CLUSTERDOWN), so no slot was moved to it.`, {
-      hint: say`To find the cause, run ${advice`trib check ${name}`}`,
-    });
+    new TribError(
+      'timeout',
+      say`${mention(name)} refuses clients (CLUSTERDOWN), so no slot was moved to it.`,
+      {
+        hint: say`To find the cause, run ${advice`trib check ${name}`}`,
+      },
+    );
   await waitFor(context, giveUp, async () => {
     if (!(await isDown(target)) || (await isDown(source))) return undefined;
-    return stillWaiting(context, `${name} does not serve clients yet`);
+    return stillWaiting(context, say`${mention(name)} does not serve clients yet`);
   });
 }
 

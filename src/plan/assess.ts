@@ -7,18 +7,11 @@ import { explainInParts } from '../cluster/findings/diagnosis.ts';
 import { findProblems } from '../cluster/findings/health.ts';
 import { nameOfNode, nodeById, replicasOf, type Topology } from '../cluster/model/topology.ts';
 import { seedsOf } from '../cluster/remedies/remedy.ts';
-import {
-  advice,
-  adviceKey,
-  asAlternative,
-  distinctAdvice,
-  type Hint,
-  say,
-  type Text,
-} from '../core/advice.ts';
+import { advice, adviceKey, asAlternative, distinctAdvice, type Hint } from '../core/advice.ts';
 import { counted } from '../core/counted.ts';
+import { say, type Text } from '../core/text.ts';
 import { SlotSet } from '../protocol/slots/slot-set.ts';
-import { formatAddress } from '../protocol/text/addresses.ts';
+import { mention } from '../protocol/text/addresses.ts';
 import { doneMovesOf } from './earlier/half-done.ts';
 import { withNewMaster } from './new-masters.ts';
 import { whyNotMoved } from './obstacles.ts';
@@ -27,22 +20,22 @@ import type { Plan, Step } from './plan.ts';
 import { whyPointless } from './purpose.ts';
 import { withoutSlots } from './slots-of-plan.ts';
 import { kindOf, stepsOf } from './steps/kinds.ts';
-import { containsKeys, distinctNodes, idsOf, type NodeRef, nameOfRef } from './steps/step-kind.ts';
+import { containsKeys, distinctNodes, idsOf, type NodeRef } from './steps/step-kind.ts';
 import { wipedBy } from './steps/wipe.ts';
 
 /** Reasons why the rest of the plan cannot be executed, a sentence each; empty if it can. */
 export function whyStale(plan: Plan, topology: Topology): Text[] {
   const missing = needed(plan.steps, topology).filter(({ id }) => nodeById(topology, id)?.view === undefined);
   if (missing.length > 0) {
-    if (plan.standalone) return [`${formatAddress(plan.seed)} has restarted, or is another server now.`];
-    return missing.map((node) => `Node ${node.id.slice(0, 8)} no longer answers at ${nameOfRef(node)}.`);
+    if (plan.standalone) return [say`${mention(plan.seed)} has restarted, or is another server now.`];
+    return missing.map((node) => say`Node ${node.id.slice(0, 8)} no longer answers at ${mention(node)}.`);
   }
   if (
     plan.operation === 'restart' &&
     plan.steps.length > 0 &&
     nodesInPlan(plan).every(({ id }) => nodeById(topology, id) === undefined)
   )
-    return [`No node of the plan is in the cluster of ${formatAddress(topology.seed)}.`];
+    return [say`No node of the plan is in the cluster of ${mention(topology.seed)}.`];
   // The other steps are for the nodes as this one leaves them.
   const [wipe] = stepsOf(plan.steps, 'wipe');
   if (wipe !== undefined) return [...strangers(plan, topology), ...kindOf(wipe).whyNot(wipe, topology)];
@@ -55,7 +48,7 @@ export function whyStale(plan: Plan, topology: Topology): Text[] {
 
 function whyNotSteps({ operation, steps }: Plan, topology: Topology): Text[] {
   const settled = slotsSettledIn(steps);
-  const reasons: string[] = [];
+  const reasons: Text[] = [];
   let expected = topology;
   for (const step of steps) {
     reasons.push(...kindOf(step).whyNot(unsettledPart(step, settled), expected));
@@ -90,7 +83,7 @@ export function remedyFor(plan: Plan, topology: Topology): Hint {
   // The journal of a move may have the only copies of keys, and --forget deletes it.
   if (lost.length === 0 && absent !== undefined && stepsOf(plan.steps, 'move-slots').length === 0)
     return [
-      `If ${nameOfRef(absent.node)} can be started again, do that and run this command again.`,
+      say`If ${mention(absent.node)} can be started again, do that and run this command again.`,
       asAlternative(
         say`Otherwise drop the plan with ${advice`trib resume ${seed} --forget`}, and see ${advice`trib check ${seed}`}.`,
       ),
@@ -141,16 +134,16 @@ function promotedLeavers(steps: readonly Step[], topology: Topology): Text[] {
       promotedReplica === undefined
         ? 'give it a replica and use trib failover, or move them to other masters with trib del-node --drain.'
         : say`let its replica take over: ${advice`trib failover ${seedsOf(topology)} ${nameOfNode(promotedReplica)}`}`;
-    return [say`${nameOfNode(node)} has ${counted(node.slotCount, 'slot')} now. Before it can leave, ${way}`];
+    return [say`${mention(node)} has ${counted(node.slotCount, 'slot')} now. Before it can leave, ${way}`];
   });
 }
 
 /** Nodes that joined the new cluster without being in the plan, and nodes that hold keys before they have slots. */
-function strangers(plan: Plan, topology: Topology): string[] {
+function strangers(plan: Plan, topology: Topology): Text[] {
   const ids = new Set(needed(plan.steps, topology).map(({ id }) => id));
   const wiped = idsOf(stepsOf(plan.steps, 'wipe').flatMap(wipedBy));
   return topology.nodes.flatMap((node) => {
-    if (!ids.has(node.id)) return [`${nameOfNode(node)} has joined the nodes, but is not in the plan.`];
+    if (!ids.has(node.id)) return [say`${mention(node)} has joined the nodes, but is not in the plan.`];
     return node.slotCount === 0 && node.role === 'master' && !wiped.includes(node.id)
       ? containsKeys(node)
       : [];

@@ -16,6 +16,7 @@ import {
 import { writesMissed } from '../cluster/outages/copy-age.ts';
 import type { Ahead } from '../cluster/outages/detached-replicas.ts';
 import { planRecovery, type Recovery, strandedKeys, writesAtRisk } from '../cluster/outages/recovery.ts';
+import type { Text } from '../core/text.ts';
 import { SlotSet } from '../protocol/slots/slot-set.ts';
 import { operationTraits } from './operation-traits.ts';
 import type { Plan, Step } from './plan.ts';
@@ -29,7 +30,7 @@ export interface DataLoss {
   /** Undefined if they cannot be counted. */
   readonly keys: number | undefined;
   /** Present if the step replaces the node by a copy that may be old. `writes` names what that may lack. */
-  readonly oldCopy?: { readonly node: ClusterNode; readonly writes: string };
+  readonly oldCopy?: { readonly node: ClusterNode; readonly writes: Text };
   /** Present if the step overwrites a replica that has more than its master. */
   readonly ahead?: Ahead;
 }
@@ -102,7 +103,7 @@ function byPromotion(id: string, topology: Topology, { outages }: Recovery): Los
 
 /** Equal numbers of keys say nothing about their values, and the keys of an absent master cannot be counted. */
 function byAge(id: string, operation: Plan['operation'], topology: Topology, { outages }: Recovery): Loss[] {
-  const loss = (node: ClusterNode | undefined, copy: ClusterNode, writes: string | undefined): Loss[] =>
+  const loss = (node: ClusterNode | undefined, copy: ClusterNode, writes: Text | undefined): Loss[] =>
     node === undefined || writes === undefined
       ? []
       : [{ node, keys: undefined, oldCopy: { node: copy, writes } }];

@@ -5,10 +5,12 @@ import { isAlone, knowsMembers } from '../cluster/model/node-state.ts';
 import type { Topology } from '../cluster/model/topology.ts';
 import { type ClusterNode, nameOfNode, namesOf } from '../cluster/model/topology.ts';
 import { redisCli, seedsOf } from '../cluster/remedies/remedy.ts';
-import { advice, type Hint, say } from '../core/advice.ts';
+import { advice, type Hint } from '../core/advice.ts';
 import { counted } from '../core/counted.ts';
 import { TribError } from '../core/errors.ts';
+import { joinText, say, type Text } from '../core/text.ts';
 import { SLOT_COUNT } from '../protocol/slots/key-slot.ts';
+import { mention } from '../protocol/text/addresses.ts';
 
 /** Throws a TribError ("unsafe") that says what the node contains. `cluster`: the one that it is to join. */
 export function refuseUsed(node: ClusterNode, cluster: Topology): void {
@@ -40,7 +42,7 @@ function adviceFor(node: ClusterNode, cluster: Topology): Hint {
 }
 
 /** Undefined for an empty node. */
-export function describeUse(node: ClusterNode): string | undefined {
+export function describeUse(node: ClusterNode): Text | undefined {
   const others = (node.view?.lines.length ?? 1) - 1;
   const keys = node.view?.keyCount ?? 0;
   const reasons: string[] = [];
@@ -49,15 +51,15 @@ export function describeUse(node: ClusterNode): string | undefined {
   if (keys > 0) reasons.push(`contains ${counted(keys, 'key')}`);
   return reasons.length === 0
     ? undefined
-    : `[ERR] Node ${nameOfNode(node)} is not empty: it ${reasons.join(' and ')}.`;
+    : say`[ERR] Node ${mention(node)} is not empty: it ${reasons.join(' and ')}.`;
 }
 
 /** Throws a TribError ("unsafe") if the cluster buses of the nodes are incompatible. */
 export function refuseMixture(nodes: readonly ClusterNode[]): void {
   const mixture = badMixtureOf(nodes);
   if (mixture === undefined) return;
-  const [some, others] = mixture.nodes.map(namesOf);
-  throw new TribError('unsafe', `[ERR] ${mixture.effect} (${some} and ${others}).`, {
+  const sides = joinText(mixture.nodes.map(namesOf), ' and ');
+  throw new TribError('unsafe', say`[ERR] ${mixture.effect} (${sides}).`, {
     reason: 'incompatible',
     hint: 'Use one kind of server. To migrate to the other, create a new cluster and copy the keys with trib sync.',
   });

@@ -15,7 +15,9 @@ import {
   viewsOf,
 } from '../cluster/model/topology.ts';
 import { isDemoted } from '../cluster/outages/broken-moves.ts';
+import { say, type Text } from '../core/text.ts';
 import { rangesOf, type SlotRange, SlotSet } from '../protocol/slots/slot-set.ts';
+import { mention } from '../protocol/text/addresses.ts';
 import type { NodeLine, OpenSlot } from '../protocol/text/nodes.ts';
 import { hasTrait } from '../protocol/text/releases.ts';
 import { versionFrom } from '../protocol/text/server-replies.ts';
@@ -26,7 +28,7 @@ import { masterNow, ownsSlots, replicasBeforeMoves, shardsIn } from './shards.ts
 import { followStep, mastersIn, type Step, stepsOf } from './steps/kinds.ts';
 import type { MoveSlots } from './steps/move-slots.ts';
 import { type Replicate, substitutesOf } from './steps/replicate.ts';
-import { distinctNodes, type NodeRef, nameOfRef } from './steps/step-kind.ts';
+import { distinctNodes, type NodeRef } from './steps/step-kind.ts';
 
 /** A replica that replaced a master which the plan names. */
 export interface Succession {
@@ -66,7 +68,7 @@ export function followFailovers(plan: Plan, topology: Topology): Plan {
 }
 
 /** What `followFailovers` has left out of the plan for a topology file. A saved plan does not have that file to show the difference. */
-export function describeDropped(given: Plan, { steps }: Plan, topology: Topology): string[] {
+export function describeDropped(given: Plan, { steps }: Plan, topology: Topology): Text[] {
   if (given.operation !== 'topology') return [];
   const following = stepsOf(steps, 'replicate').map(({ node }) => node.id);
   const promoted = stepsOf(steps, 'failover').map(({ replica }) => replica.id);
@@ -75,12 +77,12 @@ export function describeDropped(given: Plan, { steps }: Plan, topology: Topology
       .filter(({ node }) => !following.includes(node.id) && nodeById(topology, node.id)?.slotCount)
       .map(
         ({ node, master }) =>
-          `${nameOfRef(node)} has been elected master, so it does not become a replica of ${nameOfRef(master)}.`,
+          say`${mention(node)} has been elected master, so it does not become a replica of ${mention(master)}.`,
       ),
     ...stepsOf(given.steps, 'failover')
       .filter(({ replica }) => !promoted.includes(replica.id))
-      .map(({ replica }) => `${nameOfRef(replica)} has failed, so another node is the master of its shard.`),
-  ].map((sentence) => `${sentence} The cluster will still differ from the topology file.`);
+      .map(({ replica }) => say`${mention(replica)} has failed, so another node is the master of its shard.`),
+  ].map((sentence) => say`${sentence} The cluster will still differ from the topology file.`);
 }
 
 /**

@@ -8,16 +8,12 @@
  * replicationSetMaster. On any release, it also wins if the master has no other replica.
  */
 
-import {
-  type ClusterNode,
-  nameOfNode,
-  nodeById,
-  replicasOf,
-  type Topology,
-} from '../cluster/model/topology.ts';
+import { type ClusterNode, nodeById, replicasOf, type Topology } from '../cluster/model/topology.ts';
 import { misledReplicas } from '../cluster/outages/detached-replicas.ts';
 import { groupBy, sumOf } from '../core/collections.ts';
+import { joinText, say, type Text } from '../core/text.ts';
 import { rangesOf, SlotSet } from '../protocol/slots/slot-set.ts';
+import { mention } from '../protocol/text/addresses.ts';
 import { promotedBy } from './follow-failovers.ts';
 import type { Plan } from './plan.ts';
 import { replicasBeforeMoves } from './shards.ts';
@@ -62,10 +58,10 @@ export function barredBy(plan: Plan | undefined, topology: Topology): NodeRef[] 
 }
 
 /** A sentence for a plan that has not been finished, if nodes still have its bar. */
-export function describeBarred(plan: Plan, topology: Topology): string | undefined {
+export function describeBarred(plan: Plan, topology: Topology): Text | undefined {
   const barred = barredBy(plan, topology);
   if (barred.length === 0) return undefined;
-  return `An unfinished plan has left cluster-replica-no-failover yes on ${barred.map(nameOfNode).join(', ')}. If their master is down, resume that plan. Otherwise, once they are in sync, send each: CONFIG SET cluster-replica-no-failover no`;
+  return say`An unfinished plan has left cluster-replica-no-failover yes on ${joinText(barred.map(mention), ', ')}. If their master is down, resume that plan. Otherwise, once they are in sync, send each: CONFIG SET cluster-replica-no-failover no`;
 }
 
 /** The plan with `nodes` barred from elections between its first and last step that concerns them. */

@@ -4,28 +4,15 @@ import { directRemediesOf, withMergedCauses } from '../cluster/findings/diagnosi
 import type { Finding } from '../cluster/findings/finding.ts';
 import { findProblems } from '../cluster/findings/health.ts';
 import { stillPassing } from '../cluster/model/readiness.ts';
-import {
-  type ClusterNode,
-  mastersOf,
-  nameOfNode,
-  nodeById,
-  type Topology,
-} from '../cluster/model/topology.ts';
+import { type ClusterNode, mastersOf, nodeById, type Topology } from '../cluster/model/topology.ts';
 import { deadPredecessors } from '../cluster/outages/broken-moves.ts';
 import { seedsOf } from '../cluster/remedies/remedy.ts';
-import {
-  advice,
-  adviceKey,
-  asState,
-  distinctAdvice,
-  type Hint,
-  hintText,
-  say,
-  type Text,
-} from '../core/advice.ts';
+import { advice, adviceKey, asState, distinctAdvice, type Hint, hintText } from '../core/advice.ts';
 import { TribError } from '../core/errors.ts';
 import type { Reason } from '../core/reasons.ts';
+import { say, type Text } from '../core/text.ts';
 import { formatRanges, rangesOf, SlotSet } from '../protocol/slots/slot-set.ts';
+import { mention } from '../protocol/text/addresses.ts';
 import type { Transfer } from './steps/move-slots.ts';
 
 /** The ends of a move of slots. */
@@ -68,7 +55,7 @@ export function refuseUnwritable(topology: Topology, doing: string): void {
 }
 
 /** Throws a TribError ("unsafe") if slots cannot be moved. `doing`: "resharding". */
-export function refuseMoves(topology: Topology, moves: readonly Move[], doing: string): void {
+export function refuseMoves(topology: Topology, moves: readonly Move[], doing: Text): void {
   refuse(doing, topology, needsOfMoves(topology, moves));
 }
 
@@ -148,7 +135,7 @@ function obstacles(all: readonly Finding[], topology: Topology, { there, known, 
   });
 }
 
-function refuse(doing: string, topology: Topology, needs: Needs): void {
+function refuse(doing: Text, topology: Topology, needs: Needs): void {
   const all = findProblems(topology);
   const findings = obstacles(all, topology, needs);
   if (findings.length === 0) return;
@@ -168,8 +155,8 @@ function refuse(doing: string, topology: Topology, needs: Needs): void {
   );
 }
 
-function refusal(doing: string, reason: Reason, hint: Hint): TribError {
-  return new TribError('unsafe', `*** Please fix your cluster problems before ${doing}`, { reason, hint });
+function refusal(doing: Text, reason: Reason, hint: Hint): TribError {
+  return new TribError('unsafe', say`*** Please fix your cluster problems before ${doing}`, { reason, hint });
 }
 
 function holdsSlots(topology: Topology, id: string): boolean {
@@ -202,7 +189,7 @@ function isPartOf(topology: Topology, id: string, moves: readonly Move[]): boole
 }
 
 /** A sentence about open slots of the node that are not part of the planned moves. */
-function openBesides(topology: Topology, node: ClusterNode, transfers: readonly Transfer[]): string[] {
+function openBesides(topology: Topology, node: ClusterNode, transfers: readonly Transfer[]): Text[] {
   const planned = (sourceId: string, targetId: string): SlotSet =>
     new SlotSet(
       transfers.find(
@@ -217,6 +204,6 @@ function openBesides(topology: Topology, node: ClusterNode, transfers: readonly 
   if (besides.length === 0) return [];
   const slots = rangesOf(besides.map(({ slot }) => slot).sort((a, b) => a - b));
   return [
-    `${besides.length === 1 ? 'Slot' : 'Slots'} ${formatRanges(slots, ',')} ${besides.length === 1 ? 'is' : 'are'} open on ${nameOfNode(node)}, for a move that is not part of this plan.`,
+    say`${besides.length === 1 ? 'Slot' : 'Slots'} ${formatRanges(slots, ',')} ${besides.length === 1 ? 'is' : 'are'} open on ${mention(node)}, for a move that is not part of this plan.`,
   ];
 }

@@ -1,6 +1,7 @@
 /** Defines what trib reports as data: the preflight and the account of a plan, the state of a sync, and differences. */
-import type { Remedy, Text } from '../core/advice.ts';
+import type { Remedy } from '../core/advice.ts';
 import type { Reason } from '../core/reasons.ts';
+import type { Text } from '../core/text.ts';
 import type { ValueDifference } from '../protocol/rdb/difference.ts';
 import type { SlotRange } from '../protocol/slots/slot-set.ts';
 import type { Address } from '../protocol/text/addresses.ts';
@@ -31,7 +32,7 @@ export interface PreflightResult {
   readonly outcome: 'passed' | 'note' | 'warning' | 'unknown' | 'refused';
   readonly message: Text;
   /** For terminals: the message of a note with a shorter list of nodes, if that is long. */
-  readonly summary?: string;
+  readonly summary?: Text;
   /** What the operator can do about it. */
   readonly remedies?: readonly Remedy[];
   /** The reason of the error after a refusal, if it is not that of the rule. */
@@ -160,13 +161,13 @@ export interface Difference {
   readonly kind: DifferenceKind;
   readonly node: Address;
   /** A sentence. */
-  readonly message: string;
+  readonly message: Text;
 }
 
 export interface Comparison {
   readonly differences: readonly Difference[];
   /** Weak points of the layout itself: a sentence each. */
-  readonly notes: readonly string[];
+  readonly notes: readonly Text[];
 }
 
 export interface SyncProgress {

@@ -1,8 +1,10 @@
 /** Finds how a plan weakens a cluster: masters that become replicas, too few voters, shards without a replica. Pure. */
 
 import { fewestMasters } from '../cluster/placement/new-cluster.ts';
-import { advice, say, type Text } from '../core/advice.ts';
+import { advice } from '../core/advice.ts';
 import { counted } from '../core/counted.ts';
+import { say, type Text } from '../core/text.ts';
+import { mention } from '../protocol/text/addresses.ts';
 import type { Roles } from './predict-roles.ts';
 
 function countReplicas(roles: Roles, id: string): number {
@@ -31,7 +33,7 @@ export function demotions(before: Roles, after: Roles, seeds?: string): Text[] {
     const { name, masterId } = after.get(id) ?? {};
     const master = before.get(masterId ?? '');
     if (master === undefined || master.masterId === id) return [];
-    const effect = `${name} will become a replica of ${master.name}, which takes its last slot.`;
+    const effect = say`${mention(name ?? id)} will become a replica of ${mention(master.name)}, which takes its last slot.`;
     if (seeds === undefined) return effect;
     return say`${effect} To keep it a master, give its slots to all other masters instead: ${advice`trib drain ${seeds} ${name ?? id}`}`;
   });
@@ -49,7 +51,7 @@ export function leftUnprotected(before: Roles, after: Roles): string[] {
 }
 
 /** A sentence for each lack of voters or replicas. `minReplicas`: min-replicas-to-write of the masters that lose replicas. */
-export function weakenings(before: Roles, after: Roles, minReplicas: ReadonlyMap<string, number>): string[] {
+export function weakenings(before: Roles, after: Roles, minReplicas: ReadonlyMap<string, number>): Text[] {
   const holders = holdersOf(after);
   const nameOf = (id: string): string => after.get(id)?.name ?? id;
   const tooFew = `Only ${counted(holders.length, 'master')} will have slots. Automatic failover needs at least ${fewestMasters}.`;
@@ -57,11 +59,13 @@ export function weakenings(before: Roles, after: Roles, minReplicas: ReadonlyMap
     .filter(([id, wanted]) => holders.includes(id) && countReplicas(after, id) < wanted)
     .map(
       ([id]) =>
-        `${nameOf(id)} will refuse every write (NOREPLICAS) until you add a replica or lower its min-replicas-to-write.`,
+        say`${mention(nameOf(id))} will refuse every write (NOREPLICAS) until you add a replica or lower its min-replicas-to-write.`,
     );
   return [
     ...(holders.length < Math.min(holdersOf(before).length, fewestMasters) ? [tooFew] : []),
-    ...leftUnprotected(before, after).map((id) => `${nameOf(id)} will have slots but no live replica.`),
+    ...leftUnprotected(before, after).map(
+      (id) => say`${mention(nameOf(id))} will have slots but no live replica.`,
+    ),
     ...unwritable,
   ];
 }

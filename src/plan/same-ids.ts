@@ -2,10 +2,12 @@
  * Refuses nodes with the same node ID, as servers have that were cloned with their nodes.conf. A cluster would treat
  * them as one node with a changing address. Pure.
  */
+
 import type { NodeView } from '../cluster/model/topology.ts';
 import { groupBy } from '../core/collections.ts';
 import { TribError } from '../core/errors.ts';
-import { formatAddress } from '../protocol/text/addresses.ts';
+import { joinText, say } from '../core/text.ts';
+import { mention } from '../protocol/text/addresses.ts';
 
 type Identity = Pick<NodeView, 'id' | 'address' | 'runId'>;
 
@@ -17,7 +19,7 @@ export function refuseSameIds(views: readonly Identity[]): void {
     if (same.some((candidate) => areClones(first, candidate))) throw clonesFound(same);
     throw new TribError(
       'usage',
-      `${formatAddress(first.address)} and ${formatAddress(other.address)} are the same node.`,
+      say`${mention(first.address)} and ${mention(other.address)} are the same node.`,
       { hint: 'Name each node once.' },
     );
   }
@@ -29,10 +31,10 @@ export function areClones(one: Identity, other: Identity): boolean {
 }
 
 export function clonesFound(clones: readonly Identity[]): TribError {
-  const names = clones.map(({ address }) => formatAddress(address));
+  const names = clones.map(({ address }) => mention(address));
   return new TribError(
     'unsafe',
-    `[ERR] Nodes ${names.slice(0, -1).join(', ')} and ${names.at(-1)} have the same node ID ${clones[0]?.id}: they were cloned with their nodes.conf.`,
+    say`[ERR] Nodes ${joinText(names.slice(0, -1), ', ')} and ${names.at(-1) ?? ''} have the same node ID ${clones[0]?.id ?? ''}: they were cloned with their nodes.conf.`,
     {
       hint: 'Run CLUSTER RESET HARD on all but one of them; keep the one that serves a cluster, if any. A master with keys needs FLUSHALL first, which deletes its data.',
     },

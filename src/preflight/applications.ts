@@ -2,12 +2,14 @@
 
 import { nodeById, type Topology } from '../cluster/model/topology.ts';
 import { compareUsers, losesAllChannels, refusesLogins } from '../cluster/settings/acl-users.ts';
-import { advice, asAlternative, say, withFlag } from '../core/advice.ts';
+import { advice, asAlternative, withFlag } from '../core/advice.ts';
 import { listOf } from '../core/counted.ts';
+import { say } from '../core/text.ts';
 import { indexBeforeMoves } from '../plan/hold-followers.ts';
 import { operationTraits } from '../plan/operation-traits.ts';
 import { type Plan, refTo, type Step } from '../plan/plan.ts';
 import type { PreflightResult } from '../plan/reports.ts';
+import { mention } from '../protocol/text/addresses.ts';
 import { runIdOf } from '../protocol/text/history.ts';
 import { canRewrite } from '../protocol/text/server-bugs.ts';
 import { brandedVersion } from '../protocol/text/server-replies.ts';
@@ -76,15 +78,15 @@ function judgeFunctions(flow: WithSource<Flow>, { dialect, options }: Facts): Pr
   if (present === 'unknown') return [unread('function libraries', target, 'FUNCTION LIST')];
   if (present === 'unsupported')
     return [...wanted.keys()].map((name) =>
-      warning(`${target.name} is too old for the function library ${name}.`),
+      warning(say`${mention(target.name)} is too old for the function library ${name}.`),
     );
   const overwritten = overwrittenLibraries(flow, dialect);
   return differingLibraries(flow).map((name) => {
-    const message = `The function library ${name} differs between ${source.name} and ${target.name}.`;
+    const message = say`The function library ${name} differs between ${mention(source.name)} and ${mention(target.name)}.`;
     return overwritten.includes(name)
       ? refusedUnless(
           options.allowDataLoss,
-          `${message} An atomic migration overwrites that of ${target.name}.`,
+          say`${message} An atomic migration overwrites that of ${mention(target.name)}.`,
           migrateOr('--allow-data-loss'),
         )
       : warning(message, 'Load the right one with FUNCTION LOAD REPLACE.');
@@ -128,7 +130,7 @@ function refuseLockout({ source, target }: WithSource<Flow>, users: string[]): P
       : say`Copy the users first: ${sync}`;
   const lockOut = withFlag('Or, to lock these clients out, add --allow-downtime.', '--allow-downtime');
   return refused(
-    `${target.name} would refuse the login of the ${listOf('ACL user', users)}, with which clients are logged in.`,
+    say`${mention(target.name)} would refuse the login of the ${listOf('ACL user', users)}, with which clients are logged in.`,
     [cure, asAlternative(lockOut)],
   );
 }
@@ -161,30 +163,31 @@ function judgeUsers(
     source.id === '' ? [] : usersThat(losesAllChannels).filter((name) => !different.includes(name));
   const messages = [
     ...(missing.length > 0
-      ? [`${target.name} lacks the ${listOf('ACL user', missing)} of ${source.name}.`]
+      ? [say`${mention(target.name)} lacks the ${listOf('ACL user', missing)} of ${mention(source.name)}.`]
       : []),
     ...(muted.length > 0
       ? [
-          `On ${target.name}, the ${listOf('ACL user', muted)} may use no pub/sub channel; on ${source.name}, all (&*).`,
+          say`On ${mention(target.name)}, the ${listOf('ACL user', muted)} may use no pub/sub channel; on ${mention(source.name)}, all (&*).`,
         ]
       : []),
     // Another system is expected to have other passwords.
     ...(different.length > 0 && source.id !== ''
-      ? [`${source.name} and ${target.name} have different rules for the ${listOf('ACL user', different)}.`]
+      ? [
+          say`${mention(source.name)} and ${mention(target.name)} have different rules for the ${listOf('ACL user', different)}.`,
+        ]
       : []),
   ];
-  const from = plan.steps.some((step) => step.kind === 'forget' && step.id === source.id)
-    ? 'NODE'
-    : source.name;
+  const leaves = plan.steps.some((step) => step.kind === 'forget' && step.id === source.id);
+  const from = leaves ? 'NODE' : source.name;
   const remedy =
     source.id === '' || joiningNode !== undefined
-      ? `Applications may be refused on ${target.name} until you run ACL SETUSER there.`
-      : say`Applications may be refused on ${target.name}. If the users of ${from} are the right ones, copy them to all members of the cluster: ${advice`trib acl sync HOST:PORT --from ${from}`}`;
+      ? say`Applications may be refused on ${mention(target.name)} until you run ACL SETUSER there.`
+      : say`Applications may be refused on ${mention(target.name)}. If the users of ${leaves ? from : mention(from)} are the right ones, copy them to all members of the cluster: ${advice`trib acl sync HOST:PORT --from ${from}`}`;
   return messages.map((message) => warning(message, remedy));
 }
 
 function unread(what: string, { name }: Server, command: string): PreflightResult {
-  return unchecked(`The ${what} of ${name} are unknown, because it refuses ${command}.`, {
+  return unchecked(say`The ${what} of ${mention(name)} are unknown, because it refuses ${command}.`, {
     node: name,
     command,
     subject: what,

@@ -4,7 +4,7 @@ import { ifFailed } from '../client/command.ts';
 import type { ClientPool } from '../client/pool.ts';
 import { findIndexGaps, indexesOn, type ModuleHost, warningOfGap } from '../cluster/checks/search-indexes.ts';
 import { mastersOf, replicasOf } from '../cluster/model/topology.ts';
-import type { Text } from '../core/advice.ts';
+import type { Text } from '../core/text.ts';
 import { stepsOf } from '../plan/steps/kinds.ts';
 import type { End } from '../plan/steps/step-kind.ts';
 import { addedModules } from '../protocol/modules/loaded.ts';

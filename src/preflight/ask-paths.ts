@@ -22,22 +22,15 @@ import {
 import { unprotectRemedy } from '../cluster/addresses/protection.ts';
 import { clientFaults } from '../cluster/checks/client-faults.ts';
 import { isAlone } from '../cluster/model/node-state.ts';
-import {
-  lineIn,
-  type NodeView,
-  nameOfNode,
-  nodeById,
-  type Topology,
-  viewsOf,
-} from '../cluster/model/topology.ts';
+import { lineIn, type NodeView, nodeById, type Topology, viewsOf } from '../cluster/model/topology.ts';
 import { filterAsync } from '../core/collections.ts';
+import { say } from '../core/text.ts';
 import { operationTraits } from '../plan/operation-traits.ts';
 import type { Plan } from '../plan/plan.ts';
-import { nameOfRef } from '../plan/plan.ts';
 import { stepsOf } from '../plan/steps/kinds.ts';
 import type { NodeRef } from '../plan/steps/step-kind.ts';
 import { idsOf, type Way } from '../plan/steps/step-kind.ts';
-import { formatAddress, isLoopback } from '../protocol/text/addresses.ts';
+import { formatAddress, isLoopback, mention } from '../protocol/text/addresses.ts';
 import { isRoutable } from '../protocol/text/ips.ts';
 import { serverHas } from '../protocol/text/server-replies.ts';
 import { announcedFaults } from '../survey/announced-address.ts';
@@ -145,7 +138,7 @@ function twinFault(end: AskedEnd, ends: readonly AskedEnd[]): PathFault | undefi
   const twin = ends.find((other) => other !== end && busOf(other) === busOf(end));
   return (
     twin && {
-      cause: `${end.name} announces the same bus address as ${twin.name}, ${busOf(end)}`,
+      cause: say`${mention(end.name)} announces the same bus address as ${mention(twin.name)}, ${mention(busOf(end))}`,
       remedy: 'Give each node its own cluster-announce-ip or cluster-announce-bus-port',
     }
   );
@@ -172,7 +165,7 @@ async function ofHiddenBus({ plan, topology }: Scope, pool: ClientPool): Promise
           isNeeded: false,
         },
       ];
-    const effect = `${nameOfRef(node)} could move the cluster bus to the network of the clients`;
+    const effect = say`${mention(node)} could move the cluster bus to the network of the clients`;
     const remedy =
       'Name it by the address that other nodes are to use, or set its cluster-announce-ip to that';
     return [
@@ -200,7 +193,7 @@ function addressFaults(ends: readonly AskedEnd[], views: readonly NodeView[]): P
   return joiningNodes
     .filter((end) => remote.includes(end) && !members.some(({ reached }) => reached === end.reached))
     .map(({ name }) => ({
-      cause: `the members know each other at loopback addresses, and ${name} is on another host`,
+      cause: say`the members know each other at loopback addresses, and ${mention(name)} is on another host`,
       remedy: 'First set cluster-announce-ip of each member to an address that other hosts can reach',
     }));
 }
@@ -223,7 +216,7 @@ function ofElections({ plan, topology }: Scope): BrokenPath[] {
     if (way !== 'manual' || lines.length < 2 || lines.some(({ linkState }) => linkState === 'connected'))
       return [];
     return {
-      effect: `${nameOfRef(replica)} cannot be elected`,
+      effect: say`${mention(replica)} cannot be elected`,
       cause: `no other node is connected to its bus port ${replica.busPort}`,
       remedy: 'Check firewalls and its cluster-announce-bus-port, and do not force the failover before that',
       isNeeded: false,
@@ -301,7 +294,7 @@ async function ofProtection(
   ]);
   return [...members, ...joiningNodes.map(({ view }) => view)].map((node) => ({
     effect: 'Applications on other hosts would be refused',
-    cause: `${nameOfNode(node)} is in protected mode without a password`,
+    cause: say`${mention(node)} is in protected mode without a password`,
     remedy: unprotectRemedy(node),
     isNeeded: owners.has(node.id),
   }));
@@ -317,7 +310,7 @@ async function ofData({ plan, flows, dialect }: Scope, ask: Ask): Promise<Broken
   const test = async (from: Peer, to: Peer, find: typeof migrateFault, verb: string, isNeeded = true) => {
     const [one, other] = await Promise.all([ask(from), ask(to)]);
     const fault = one && other && find(one, other);
-    return fault ? [{ ...fault, effect: `${nameOfRef(from)} ${verb} ${nameOfRef(to)}`, isNeeded }] : [];
+    return fault ? [{ ...fault, effect: say`${mention(from)} ${verb} ${mention(to)}`, isNeeded }] : [];
   };
   const replicates = (replica: Peer, master: Peer) =>
     test(replica, master, replicationFault, 'cannot replicate');

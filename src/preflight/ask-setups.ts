@@ -15,6 +15,7 @@ import {
   viewsOf,
 } from '../cluster/model/topology.ts';
 import type { Context } from '../context/context.ts';
+import { say } from '../core/text.ts';
 import { restartedNewNodes } from '../plan/earlier/new-nodes.ts';
 import { type NodeRef, type Plan, refTo } from '../plan/plan.ts';
 import { stepsOf } from '../plan/steps/kinds.ts';
@@ -184,7 +185,7 @@ async function askHeldReplicas(
   if (held.length === 0) return undefined;
   return {
     outcome: 'note',
-    message: `CONFIG REWRITE also saves ${noFailover} yes on ${namesOf(held)}.`,
+    message: say`CONFIG REWRITE also saves ${noFailover} yes on ${namesOf(held)}.`,
     remedy: 'If another trib command has set it, let that finish, and then run this one again.',
   };
 }

@@ -1,15 +1,17 @@
 /** Refuses plans that discard the best copy of some keys, unless the operator allows it. Pure. */
 
 import { describeState } from '../cluster/model/node-state.ts';
-import { nameOfNode, type Topology } from '../cluster/model/topology.ts';
+import type { Topology } from '../cluster/model/topology.ts';
 import { describeAge } from '../cluster/outages/copy-age.ts';
 import { seedsOf } from '../cluster/remedies/remedy.ts';
-import { advice, orWithFlag, say, withFlag } from '../core/advice.ts';
+import { advice, orWithFlag, withFlag } from '../core/advice.ts';
 import { counted } from '../core/counted.ts';
+import { say, type Text } from '../core/text.ts';
 import { type DataLoss, findDataLoss, mayDiscardKeys } from '../plan/data-loss.ts';
-import { describeStep, type NodeRef, nameOfRef } from '../plan/plan.ts';
+import { describeStep, type NodeRef } from '../plan/plan.ts';
 import type { PreflightResult } from '../plan/reports.ts';
 import { keysByNode } from '../plan/steps/wipe.ts';
+import { mention } from '../protocol/text/addresses.ts';
 import { type Rule, refusedUnless, unknown } from './rule.ts';
 
 export const bestCopyRule: Rule = {
@@ -22,7 +24,7 @@ export const bestCopyRule: Rule = {
       return [
         refusedUnless(
           options.allowDataLoss,
-          `The reset deletes ${keys}.`,
+          say`The reset deletes ${keys}.`,
           withFlag('If the keys are not needed, add --allow-data-loss.', '--allow-data-loss'),
         ),
       ];
@@ -39,21 +41,21 @@ export const bestCopyRule: Rule = {
 };
 
 function describeUnheld(node: NodeRef): PreflightResult {
-  const message = `${nameOfRef(node)} refuses CONFIG, so trib cannot keep it from being elected before it has the data of its new master.`;
+  const message = say`${mention(node)} refuses CONFIG, so trib cannot keep it from being elected before it has the data of its new master.`;
   return unknown('election', message);
 }
 
-function describeLoss({ step, node, keys, oldCopy, ahead }: DataLoss, topology: Topology): string {
+function describeLoss({ step, node, keys, oldCopy, ahead }: DataLoss, topology: Topology): Text {
   if (ahead !== undefined) return ahead.message;
   if (oldCopy !== undefined)
-    return `The plan discards ${oldCopy.writes}: it would ${describeStep(step)}. ${nameOfNode(oldCopy.node)} ${describeAge(oldCopy.node)}.`;
+    return say`The plan discards ${oldCopy.writes}: it would ${describeStep(step)}. ${mention(oldCopy.node)} ${describeAge(oldCopy.node)}.`;
   const what =
     keys === undefined
-      ? `the keys of ${nameOfNode(node)}, which ${describeState(topology, node)}`
-      : `${counted(keys, 'key')} that ${nameOfNode(node)} has`;
+      ? say`the keys of ${mention(node)}, which ${describeState(topology, node)}`
+      : say`${counted(keys, 'key')} that ${mention(node)} has`;
   const doing =
     step.kind === 'reconnect'
       ? 'join masters that claim the same slots, or have lost their data'
       : describeStep(step);
-  return `The plan discards ${what}: it would ${doing}.`;
+  return say`The plan discards ${what}: it would ${doing}.`;
 }

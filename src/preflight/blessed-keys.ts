@@ -2,6 +2,7 @@
 
 import { memoryOf } from '../cluster/settings/memory.ts';
 import { orWithFlag } from '../core/advice.ts';
+import { say } from '../core/text.ts';
 import { lostProtection } from '../move/lost-protection.ts';
 import { hasSource, isWritten } from './facts.ts';
 import { couldBeAtomic } from './protection.ts';
@@ -18,7 +19,7 @@ export const blessedKeysRule: Rule = {
         const { way, source, target } = flow;
         const loss = lostProtection(source.name, source.info);
         if (loss === undefined || way === 'atomic') return [];
-        const message = couldBeAtomic(flow, facts) ? `${loss} A move with --no-durable keeps it.` : loss;
+        const message = couldBeAtomic(flow, facts) ? say`${loss} A move with --no-durable keeps it.` : loss;
         const { evicts, limitBytes } = memoryOf(target.info);
         const mayEvict = evicts && Number.isFinite(limitBytes);
         return refusedUnless(

@@ -3,8 +3,10 @@
 import { canEvict } from '../cluster/settings/eviction.ts';
 import { isFullCache, type Memory, memoryOf } from '../cluster/settings/memory.ts';
 import { counted } from '../core/counted.ts';
+import { say, type Text } from '../core/text.ts';
 import { wasCache } from '../plan/earlier/carry-over.ts';
 import type { Plan } from '../plan/plan.ts';
+import { mention } from '../protocol/text/addresses.ts';
 import { infoLastingKeys } from '../protocol/text/info.ts';
 import { type Facts, type Flow, type Server, serversOf } from './facts.ts';
 
@@ -61,7 +63,7 @@ export function mayEvict({ plan, flows }: Pick<Facts, 'plan' | 'flows'>, id: str
  * could evict, and that their source or the master of their backup could not. Returns undefined if that is
  * not so, or if a policy is unknown.
  */
-export function whyStore(id: string, flows: readonly Flow[]): string | undefined {
+export function whyStore(id: string, flows: readonly Flow[]): Text | undefined {
   for (const { way, keys, exposedKeys = [], source, target } of flows) {
     for (const [policy, count] of target.id === id ? exposedKeys : [])
       if (policy !== undefined)
@@ -73,7 +75,7 @@ export function whyStore(id: string, flows: readonly Flow[]): string | undefined
     if (to === undefined || !canEvict(to, false) || canEvict(from, false)) continue;
     const lasting = infoLastingKeys(source.info);
     if (lasting > 0)
-      return `Under ${to} it can evict keys without an expiry, which ${source.name} keeps under ${from} (${lasting} in all its slots).`;
+      return say`Under ${to} it can evict keys without an expiry, which ${mention(source.name)} keeps under ${String(from)} (${lasting} in all its slots).`;
   }
   return undefined;
 }

@@ -1,23 +1,19 @@
 /** Decides whether the slots of a plan move by atomic migration or with MIGRATE. The steps follow this decision. */
 
 import type { ClientPool } from '../client/pool.ts';
-import {
-  type ClusterNode,
-  mastersOf,
-  nameOfNode,
-  nodeById,
-  type Topology,
-} from '../cluster/model/topology.ts';
+import { type ClusterNode, mastersOf, nodeById, type Topology } from '../cluster/model/topology.ts';
 import { seedsOf } from '../cluster/remedies/remedy.ts';
 import { openSlotsOf } from '../cluster/slots/replica-slots.ts';
 import type { Atomic } from '../context/context.ts';
-import { advice, orWithFlag, say, withFlag } from '../core/advice.ts';
+import { advice, orWithFlag, withFlag } from '../core/advice.ts';
 import { TribError } from '../core/errors.ts';
+import { say } from '../core/text.ts';
 import { dialects } from '../move/atomic/dialects.ts';
 import { needsMigrate, type Plan } from '../plan/plan.ts';
 import type { PreflightResult } from '../plan/reports.ts';
 import { stepsOf } from '../plan/steps/kinds.ts';
 import { SlotSet } from '../protocol/slots/slot-set.ts';
+import { mention } from '../protocol/text/addresses.ts';
 import { serverHas, versionFrom } from '../protocol/text/server-replies.ts';
 import { migrationList } from '../protocol/text/slot-migrations.ts';
 import type { Facts } from './facts.ts';
@@ -45,7 +41,7 @@ export async function chooseDialect(
   const lacking = masters.find((_, index) => offers[index] === undefined || offers[index] !== offers[0]);
   if (lacking === undefined) return offers[0];
   if (options.engine === 'auto') return undefined;
-  throw new TribError('usage', `${nameOfNode(lacking)} does not support atomic slot migration.`, {
+  throw new TribError('usage', say`${mention(lacking)} does not support atomic slot migration.`, {
     hint: withFlag(
       'All masters must run Valkey 9.0 or newer, or all Redis 8.4 or newer. Otherwise use --engine migrate.',
       '--engine migrate',

@@ -3,8 +3,10 @@
 import type { ClientPool } from '../client/pool.ts';
 import { isUp } from '../cluster/model/node-state.ts';
 import { nameOfNode, nodeById, slotHolders, type Topology } from '../cluster/model/topology.ts';
+import { say } from '../core/text.ts';
 import type { Plan, Step } from '../plan/plan.ts';
 import { kindOf } from '../plan/steps/kinds.ts';
+import { mention } from '../protocol/text/addresses.ts';
 import type { ListedClient } from '../protocol/text/client-list.ts';
 import type { OldLettuce } from './facts.ts';
 import { note, type Rule } from './rule.ts';
@@ -50,7 +52,7 @@ export const clientLibrariesRule: Rule = {
   judge: ({ oldLettuce }) =>
     oldLettuce && [
       note(
-        `Clients use Lettuce before version 7, such as ${oldLettuce.client} on ${oldLettuce.node}. Without topology refresh, which is off by default, their requests for new or removed nodes fail until they restart.`,
+        say`Clients use Lettuce before version 7, such as ${oldLettuce.client} on ${mention(oldLettuce.node)}. Without topology refresh, which is off by default, their requests for new or removed nodes fail until they restart.`,
         'Make sure that their ClusterTopologyRefreshOptions have enableAllAdaptiveRefreshTriggers(), and an adaptiveRefreshTriggersTimeout of at most 5 s.',
       ),
     ],

@@ -2,8 +2,9 @@
 
 import { nodeById, slotOwners } from '../cluster/model/topology.ts';
 import { slotsInDoubt } from '../cluster/slots/slot-facts.ts';
-import { type Hint, orWithFlag, type Text } from '../core/advice.ts';
+import { type Hint, orWithFlag } from '../core/advice.ts';
 import { inChunks } from '../core/collections.ts';
+import type { Text } from '../core/text.ts';
 import { unavoidable } from '../core/unavoidable.ts';
 import { type Plan, refTo } from '../plan/plan.ts';
 import type { PreflightResult } from '../plan/reports.ts';

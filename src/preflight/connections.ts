@@ -1,5 +1,7 @@
 /** Notes nodes that are so near their maxclients that trib opens fewer connections. Pure. */
+
 import { spareConnections } from '../client/allowance.ts';
+import { say } from '../core/text.ts';
 import { serversOf } from './facts.ts';
 import { noteAbout, type Rule } from './rule.ts';
 
@@ -15,6 +17,6 @@ export const connectionsRule: Rule = {
       .sort();
     if (names.length === 0) return undefined;
     const state = `${names.length === 1 ? 'is' : 'are'} near maxclients, so trib uses fewer connections and may be slower.`;
-    return [noteAbout(names, (list) => `${list} ${state}`)];
+    return [noteAbout(names, (list) => say`${list} ${state}`)];
   },
 };

@@ -5,10 +5,12 @@ import { memoryOf } from '../cluster/settings/memory.ts';
 import type { Context } from '../context/context.ts';
 import { minBy, sumOf } from '../core/collections.ts';
 import { roughly } from '../core/duration.ts';
+import { say } from '../core/text.ts';
 import { note, type TribEvent } from '../events/events.ts';
 import { harmlessSlots } from '../move/migrate/open-limits.ts';
 import type { Cost } from '../plan/reports.ts';
 import type { Way } from '../plan/steps/step-kind.ts';
+import { mention } from '../protocol/text/addresses.ts';
 import { measurePingMs, usualPingMs } from '../survey/speed.ts';
 import type { Traffic } from '../throttle/client-load.ts';
 import { type Facts, type Flow, isWritten, type Server, serversOf } from './facts.ts';
@@ -80,7 +82,7 @@ export async function estimateCost(facts: Facts, loads: LoadWatch, context: Cont
     cost === undefined
       ? ` Expect about ${roughly(slowest.durationMs)}, or more with distant nodes or an overloaded host.`
       : '';
-  const message = `${slowest.name} is busy, so trib will take only ${Math.round(slowest.share * 100)}% of its time.${time} A higher --max-load is faster.`;
+  const message = say`${mention(slowest.name)} is busy, so trib will take only ${Math.round(slowest.share * 100)}% of its time.${time} A higher --max-load is faster.`;
   return { cost, notes: [note(message)] };
 }
 

@@ -8,13 +8,15 @@ import {
   sharedFiles,
   unlessSeparate,
 } from '../cluster/checks/data-files.ts';
-import { nameOfNode, nodeById, type Topology } from '../cluster/model/topology.ts';
+import { nodeById, type Topology } from '../cluster/model/topology.ts';
 import { describeRemedy, orWithFlag, type Remedy } from '../core/advice.ts';
+import { say, type Text } from '../core/text.ts';
 import type { NodeRef, Plan, Replicate } from '../plan/plan.ts';
 import { replicasBeforeMoves } from '../plan/shards.ts';
 import type { TakeOver } from '../plan/steps/failover.ts';
 import { stepsOf } from '../plan/steps/kinds.ts';
-import { distinctNodes, idsOf, nameOfRef } from '../plan/steps/step-kind.ts';
+import { distinctNodes, idsOf } from '../plan/steps/step-kind.ts';
+import { mention } from '../protocol/text/addresses.ts';
 import { type Asking, askResidents } from '../survey/data-files.ts';
 import type { Facts } from './facts.ts';
 import { type Rule, refused, refusedUnless, warning } from './rule.ts';
@@ -128,7 +130,7 @@ function hasKeys({ id }: Pick<NodeRef, 'id'>, { plan, topology }: Facts): boolea
 }
 
 /** "the RDB file of HOST:PORT, /data/dump.rdb", if a member keeps its keys in this file of the node. */
-function fileInUse(node: NodeRef, kind: FileKind, facts: Facts, leaving?: NodeRef): string[] {
+function fileInUse(node: NodeRef, kind: FileKind, facts: Facts, leaving?: NodeRef): Text[] {
   const switching = idsOf(switchingToAof(facts.plan));
   const loadsIt = ({ node: { id }, writes }: DataFiles): boolean =>
     kind === 'RDB file'
@@ -137,16 +139,16 @@ function fileInUse(node: NodeRef, kind: FileKind, facts: Facts, leaving?: NodeRe
   const owner = sharers(node, kind, facts).find(
     (other) => other.node.id !== leaving?.id && loadsIt(other) && hasKeys(other.node, facts),
   );
-  return owner === undefined ? [] : [`the ${kind} of ${nameOfNode(owner.node)}, ${owner.paths[kind]}`];
+  return owner === undefined ? [] : [say`the ${kind} of ${mention(owner.node)}, ${owner.paths[kind]}`];
 }
 
 /** A server that turns on appendonly begins a new file. */
-function emptiedBySetting(facts: Facts): string[] {
+function emptiedBySetting(facts: Facts): Text[] {
   return switchingToAof(facts.plan)
     .filter((node) => !filesOfNode(node, facts)?.writes['append only file'])
     .flatMap((node) =>
       fileInUse(node, 'append only file', facts).map(
-        (file) => `Turning on appendonly on ${nameOfRef(node)} would overwrite ${file}.`,
+        (file) => say`Turning on appendonly on ${mention(node)} would overwrite ${file}.`,
       ),
     );
 }
@@ -155,7 +157,7 @@ function emptiedBySetting(facts: Facts): string[] {
  * A replica rewrites its append only file after a full synchronization, whether or not its master has keys.
  * The file of a master that the node replaces is exempt, because both have the same keys.
  */
-function rewrittenByCopies(facts: Facts): string[] {
+function rewrittenByCopies(facts: Facts): Text[] {
   return copiesLeft(facts.plan, facts.topology)
     .filter(({ node }) => filesOfNode(node, facts)?.writes['append only file'])
     .flatMap((step) =>
@@ -164,7 +166,7 @@ function rewrittenByCopies(facts: Facts): string[] {
         'append only file',
         facts,
         step.kind === 'take-over' ? step.master : undefined,
-      ).map((file) => `${firstCopy(step)} would overwrite ${file}.`),
+      ).map((file) => say`${firstCopy(step)} would overwrite ${file}.`),
     );
 }
 
@@ -172,23 +174,23 @@ function rewrittenByCopies(facts: Facts): string[] {
  * Both ends of a full synchronization can write their RDB file. The owner writes it again at its next save,
  * so a plan that only adds a replica gets just the warning.
  */
-function emptiedByCopies(facts: Facts): string[] {
+function emptiedByCopies(facts: Facts): Text[] {
   const beforeMoves = replicasBeforeMoves(facts.plan.steps);
   return copiesLeft(facts.plan, facts.topology)
     .filter((step) => step.kind === 'replicate' && beforeMoves.includes(step) && !hasKeys(step.master, facts))
     .flatMap((step) =>
       [step.node, step.master]
         .flatMap((end) => fileInUse(end, 'RDB file', facts))
-        .map((file) => `${firstCopy(step)} can empty ${file}.`),
+        .map((file) => say`${firstCopy(step)} can empty ${file}.`),
     );
 }
 
-function firstCopy({ node, master }: Copy): string {
-  return `The first copy from ${nameOfRef(master)} to ${nameOfRef(node)}`;
+function firstCopy({ node, master }: Copy): Text {
+  return say`The first copy from ${mention(master)} to ${mention(node)}`;
 }
 
 /** Observed on Redis 6.2: a master sends the file that the replica beside it has just received. */
-function mixedUpCopies(facts: Facts): string[] {
+function mixedUpCopies(facts: Facts): Text[] {
   const copies = copiesLeft(facts.plan, facts.topology).filter(({ master }) => hasKeys(master, facts));
   return copies.flatMap(({ node, master }) =>
     sharers(node, 'RDB file', facts)
@@ -199,7 +201,7 @@ function mixedUpCopies(facts: Facts): string[] {
       )
       .map(
         (other) =>
-          `${nameOfRef(node)} and ${nameOfNode(other.node)} would copy different shards through the same file, ${other.paths['RDB file']}, so a replica can get the wrong keys.`,
+          say`${mention(node)} and ${mention(other.node)} would copy different shards through the same file, ${other.paths['RDB file']}, so a replica can get the wrong keys.`,
       ),
   );
 }

@@ -2,10 +2,12 @@
 
 import { replicasOf } from '../cluster/model/topology.ts';
 import { fsyncPolicyOf, keepsCopyOnDisk, skipsOwnFiles } from '../cluster/settings/persistence.ts';
+import { say, type Text } from '../core/text.ts';
 import type { Copying } from '../move/migrate/copy-budget.ts';
 import { operationTraits } from '../plan/operation-traits.ts';
 import { skipsSave } from '../plan/plan.ts';
 import type { PreflightResult } from '../plan/reports.ts';
+import { mention } from '../protocol/text/addresses.ts';
 import { hasAppendOnlyFile } from '../protocol/text/info.ts';
 import type { Facts, Flow, Server } from './facts.ts';
 import { couldBeAtomic, getsReplica, movesToCopy, protectedMoves } from './protection.ts';
@@ -25,17 +27,17 @@ export const durabilityRule: Rule = {
       keys > 0 && !hasAppendOnlyFile(target.info) ? target : [],
     );
     const durable = facts.plan.options.durable === true ? moves : [];
-    const about = (some: readonly Server[], text: (names: string) => string): PreflightResult[] =>
+    const about = (some: readonly Server[], text: (names: Text) => Text): PreflightResult[] =>
       some.length === 0 ? [] : [noteAbout(namesOf(some), text)];
     return [
       ...describeEngine(moves, facts),
       ...about(
         skipsSave(facts.plan.options) ? [] : targets.filter(savesSnapshots),
-        (names) => `At the end, trib runs BGSAVE on ${names}.`,
+        (names) => say`At the end, trib runs BGSAVE on ${names}.`,
       ).map((objection) => ({ ...objection, brief: 'Ends with BGSAVE.' })),
       ...about(
         durable.map(({ target }) => target).filter(needsRewrite),
-        (names) => `At the end, trib runs BGREWRITEAOF on ${names}.`,
+        (names) => say`At the end, trib runs BGREWRITEAOF on ${names}.`,
       ),
       ...durable.flatMap((move) => whyNotDurable(move, facts)),
     ];
@@ -114,14 +116,14 @@ function whyNotDurable({ step, target }: Flow, facts: Facts): PreflightResult[] 
   if (skipsOwnFiles(target.settings))
     return [
       refused(
-        `--durable cannot protect keys on ${target.name}, which has no running replica, and skips its own files because of preload-file.`,
+        say`--durable cannot protect keys on ${mention(target.name)}, which has no running replica, and skips its own files because of preload-file.`,
         'Give it a replica, or leave out --durable.',
       ),
     ];
   if (hasAppendOnlyFile(target.info) || savesSnapshots(target)) return [];
   return [
     refused(
-      `--durable cannot protect keys on ${target.name}, which has neither a running replica nor persistence.`,
+      say`--durable cannot protect keys on ${mention(target.name)}, which has neither a running replica nor persistence.`,
       'Give it a replica, an append only file or save points, or leave out --durable.',
     ),
   ];

@@ -9,6 +9,7 @@ import type { Users } from '../cluster/settings/acl-users.ts';
 import type { Setup } from '../cluster/settings/setup.ts';
 import type { OperationOptions } from '../context/options.ts';
 import type { Remedy } from '../core/advice.ts';
+import type { Text } from '../core/text.ts';
 import type { Copying } from '../move/migrate/copy-budget.ts';
 import type { NodeRef, Plan, Step } from '../plan/plan.ts';
 import type { Prediction } from '../plan/predict-roles.ts';
@@ -113,10 +114,10 @@ export interface Leftovers {
 
 /** A connection between servers that cannot be made. */
 export interface BrokenPath extends Omit<PathFault, 'remedy'> {
-  /** A string is a sentence without its full stop. */
-  readonly remedy: string | Remedy;
+  /** A text is a sentence without its full stop. */
+  readonly remedy: Text | Remedy;
   /** "A cannot replicate B" */
-  readonly effect: string;
+  readonly effect: Text;
   /** False if the plan can finish without it. */
   readonly isNeeded: boolean;
   readonly onlyFor?: Purpose;

@@ -9,7 +9,8 @@ import {
   remediesOfGap,
 } from '../cluster/checks/search-indexes.ts';
 import { nodeById } from '../cluster/model/topology.ts';
-import { hintText, orWithFlag, say, withFlag } from '../core/advice.ts';
+import { hintText, orWithFlag, withFlag } from '../core/advice.ts';
+import { say } from '../core/text.ts';
 import type { PreflightResult } from '../plan/reports.ts';
 import { stepsOf } from '../plan/steps/kinds.ts';
 import { moduleNamed } from '../protocol/modules/known.ts';

@@ -5,11 +5,13 @@ import { differingNames, isOpen, settingOf, uncopiedLines } from '../cluster/set
 import { diffSettings } from '../cluster/settings/setup-diff.ts';
 import { asAlternative, type Remedy, withFlag } from '../core/advice.ts';
 import { listOf } from '../core/counted.ts';
-import { nameOfRef, type Plan } from '../plan/plan.ts';
+import { say } from '../core/text.ts';
+import type { Plan } from '../plan/plan.ts';
 import type { PreflightResult } from '../plan/reports.ts';
 import type { CopySetup } from '../plan/steps/copy-setup.ts';
 import { stepsOf } from '../plan/steps/kinds.ts';
 import { shownValue } from '../plan/steps/set-config.ts';
+import { mention } from '../protocol/text/addresses.ts';
 import { isSecretSetting } from '../protocol/text/directives.ts';
 import type { Facts, JoiningNodeFacts } from './facts.ts';
 import { changedRights, unsupportedRoles } from './logins.ts';
@@ -113,7 +115,7 @@ function openDoor(joiningNode: JoiningNodeFacts): PreflightResult[] | undefined 
   const { model, setup } = joiningNode;
   const open = differencesOf(joiningNode).users.filter((name) => isOpen(setup, name) && !isOpen(model, name));
   if (open.length === 0) return undefined;
-  const message = `${nameOfRef(setup.node)} lacks the password of the ${listOf('ACL user', open)} of ${nameOfRef(model.node)}, so anybody could read the keys there.`;
+  const message = say`${mention(setup.node)} lacks the password of the ${listOf('ACL user', open)} of ${mention(model.node)}, so anybody could read the keys there.`;
   return [withReason(refused(message, [remedyFor(joiningNode)]), 'data-at-risk')];
 }
 
@@ -125,7 +127,7 @@ function lackingUsers(joiningNode: JoiningNodeFacts, facts: Facts): PreflightRes
   );
   if (lacking.length === 0) return [];
   const what = lacking.every((name) => joiningNode.setup.users.has(name)) ? 'the login of the' : 'the';
-  const message = `${nameOfRef(target)} lacks ${what} ${listOf('ACL user', lacking)} of ${nameOfRef(source)}.`;
+  const message = say`${mention(target)} lacks ${what} ${listOf('ACL user', lacking)} of ${mention(source)}.`;
   const remedy = remedyFor(joiningNode);
   const willServe = flows.some(({ way, target: { id } }) => id === target.id && way !== 'replicate');
   // If no application is connected now, assume that any user of the replaced master is needed.
@@ -137,8 +139,8 @@ function lackingUsers(joiningNode: JoiningNodeFacts, facts: Facts): PreflightRes
   return [
     refused(
       isUnknown
-        ? `${message} trib sees no application, so it cannot tell which users their clients need.`
-        : `${message} It would refuse the clients that are logged in as ${inUse.join(', ')}.`,
+        ? say`${message} trib sees no application, so it cannot tell which users their clients need.`
+        : say`${message} It would refuse the clients that are logged in as ${inUse.join(', ')}.`,
       [
         remedy,
         asAlternative(withFlag('To lock these clients out, add --allow-downtime.', '--allow-downtime')),
@@ -152,7 +154,7 @@ function otherRoles(joiningNode: JoiningNodeFacts): PreflightResult[] {
   if (roles === undefined) return [];
   return [
     warning(
-      `${nameOfRef(target)} differs from ${nameOfRef(source)} in the ${listOf('ACL role', roles)}.`,
+      say`${mention(target)} differs from ${mention(source)} in the ${listOf('ACL role', roles)}.`,
       remedyFor(joiningNode),
     ),
   ];
@@ -165,7 +167,7 @@ function otherSettings(joiningNode: JoiningNodeFacts): PreflightResult[] {
       ? name
       : `${name} ${shownValue(settingOf(setup, name))} instead of ${shownValue(settingOf(model, name))}`,
   );
-  const message = `${nameOfRef(setup.node)} has other settings than ${nameOfRef(model.node)}: ${texts.join('; ')}.`;
+  const message = say`${mention(setup.node)} has other settings than ${mention(model.node)}: ${texts.join('; ')}.`;
   return texts.length === 0 ? [] : [warning(message, remedyFor(joiningNode))];
 }
 
@@ -175,13 +177,13 @@ function unplanned(joiningNode: JoiningNodeFacts, step: CopySetup): PreflightRes
   const names = copiedParts.flatMap((part) =>
     (now[part] ?? []).filter((name) => !step[part]?.includes(name)),
   );
-  const message = `${nameOfRef(step.target)} differs from ${nameOfRef(step.source)} in users or settings that the plan does not copy: ${names.join(', ')}.`;
+  const message = say`${mention(step.target)} differs from ${mention(step.source)} in users or settings that the plan does not copy: ${names.join(', ')}.`;
   return names.length === 0 ? [] : [refused(message, 'Make a new plan.')];
 }
 
 function uncopied({ model, setup }: JoiningNodeFacts, { settings }: CopySetup): PreflightResult[] {
   const names = diffSettings([model, setup]).flatMap(({ name }) => (settings.includes(name) ? [] : name));
-  const message = `${nameOfRef(setup.node)} also differs from ${nameOfRef(model.node)} in the ${listOf('setting', names)}, which trib does not copy.`;
+  const message = say`${mention(setup.node)} also differs from ${mention(model.node)} in the ${listOf('setting', names)}, which trib does not copy.`;
   return names.length === 0 ? [] : [note(message)];
 }
 
@@ -190,7 +192,7 @@ function unread({ model, setup }: JoiningNodeFacts, { options }: Facts): Preflig
     denied
       .filter((part) => part !== 'categories')
       .map((part) =>
-        unknown(part, `${nameOfRef(node)} does not let trib read its ${part}, so none are copied.`),
+        unknown(part, say`${mention(node)} does not let trib read its ${part}, so none are copied.`),
       ),
   );
 }

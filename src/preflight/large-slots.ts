@@ -6,13 +6,15 @@
 import type { NodeClient } from '../client/node-client.ts';
 import { averageKeyBytes, memoryOf } from '../cluster/settings/memory.ts';
 import { type Context, stillWaiting } from '../context/context.ts';
-import { advice, say } from '../core/advice.ts';
+import { advice } from '../core/advice.ts';
 import { byteCount } from '../core/byte-count.ts';
 import { counted } from '../core/counted.ts';
 import { roughly } from '../core/duration.ts';
 import { escapeKey } from '../core/escape.ts';
+import { say } from '../core/text.ts';
 import { assumedDeletionMs, blocksToDelete } from '../move/atomic/deletion-time.ts';
 import { keySlot, SLOT_COUNT } from '../protocol/slots/key-slot.ts';
+import { mention } from '../protocol/text/addresses.ts';
 import { maxPayloadBytes } from '../protocol/text/request-limit.ts';
 import { blessedKeysIn, serverHas } from '../protocol/text/server-replies.ts';
 import { askNodeTimeoutMs } from '../survey/ask-settings.ts';
@@ -89,7 +91,10 @@ export class LargeSlotFinder {
       measured += page.length;
       const percent = Math.min(100, Math.floor((100 * measured) / keys));
       if (percent > shownPercent)
-        stillWaiting(this.#context, `measuring the keys of slot ${slot} on ${source.name}, ${percent}%`);
+        stillWaiting(
+          this.#context,
+          say`measuring the keys of slot ${slot} on ${mention(source.name)}, ${percent}%`,
+        );
       shownPercent = percent;
     }
     // The first count includes keys that had expired, which SCAN deletes instead of listing them.
@@ -146,12 +151,12 @@ export const largeSlotsRule: Rule = {
   judge: ({ largeSlots = [] }) =>
     largeSlots.map(({ source, slot, keys, blockMs, obstacle }) => {
       const size = `Slot ${slot} has ${counted(keys, 'key')}`;
-      const block = `block ${source} for about ${roughly(Math.max(1000, blockMs))}`;
+      const block = say`block ${mention(source)} for about ${roughly(Math.max(1000, blockMs))}`;
       if (obstacle === undefined)
-        return note(`${size}, so it moves with MIGRATE: an atomic migration would ${block}.`);
+        return note(say`${size}, so it moves with MIGRATE: an atomic migration would ${block}.`);
       const timeoutMs = Math.ceil((4 * blockMs) / 1000) * 1000;
       return warning(
-        `${size}. Its atomic migration will ${block}, which can cause a failover. ${obstacle}`,
+        say`${size}. Its atomic migration will ${block}, which can cause a failover. ${obstacle}`,
         say`To prevent the failover, raise the node timeout for this move: ${advice`trib set-timeout ${source} ${timeoutMs}`}`,
       );
     }),

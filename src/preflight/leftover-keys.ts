@@ -7,6 +7,7 @@ import { isUp } from '../cluster/model/node-state.ts';
 import { nodeById, replicasOf } from '../cluster/model/topology.ts';
 import type { Context } from '../context/context.ts';
 import { groupBy } from '../core/collections.ts';
+import { say } from '../core/text.ts';
 import type { PreflightResult } from '../plan/reports.ts';
 import { stepsOf } from '../plan/steps/kinds.ts';
 import { SlotSet } from '../protocol/slots/slot-set.ts';
@@ -70,15 +71,15 @@ export const leftoverKeysRule: Rule = {
 };
 
 function judgeLeftovers(one: LeftoverKeys, facts: Facts): PreflightResult {
-  const finding = `${describeLeftovers(one)}.`;
-  if (facts.dialect === undefined) return note(`${finding} The slots move with MIGRATE.`);
+  const finding = say`${describeLeftovers(one)}.`;
+  if (facts.dialect === undefined) return note(say`${finding} The slots move with MIGRATE.`);
   if (atomicOf(facts)?.mayFallBack === true)
     return note(
-      `${finding} ${one.slots?.length === 1 ? 'That slot moves' : 'These slots move'} with MIGRATE.`,
+      say`${finding} ${one.slots?.length === 1 ? 'That slot moves' : 'These slots move'} with MIGRATE.`,
     );
   const obstacle =
     facts.plan.options.engine === 'atomic'
       ? ''
       : ' MIGRATE cannot be used instead; --engine migrate --dry-run says why.';
-  return refused(finding + obstacle, remedyForLeftovers(one));
+  return refused(say`${finding}${obstacle}`, remedyForLeftovers(one));
 }

@@ -13,13 +13,14 @@ import {
 } from '../cluster/settings/setup.ts';
 import { withFlag } from '../core/advice.ts';
 import { listOf } from '../core/counted.ts';
-import { nameOfRef } from '../plan/plan.ts';
+import { say, type Text } from '../core/text.ts';
 import type { PreflightResult } from '../plan/reports.ts';
 import type { UserChanges } from '../plan/steps/copy-users.ts';
 import { type CopyUsers, commandsFor } from '../plan/steps/copy-users.ts';
 import type { SetConfig } from '../plan/steps/set-config.ts';
 import type { Rules } from '../protocol/text/acl-rules.ts';
 import { allows, commandsIn, parentOf, rolesIn, rulesAbout } from '../protocol/text/acl-rules.ts';
+import { mention } from '../protocol/text/addresses.ts';
 import { brandedVersion } from '../protocol/text/server-replies.ts';
 import type { SetupFacts } from './facts.ts';
 import { type Rule, refused, refusedUnless, unknown, warning } from './rule.ts';
@@ -44,7 +45,7 @@ export const loginsRule: Rule = {
 function judgePassword({ targets, password }: SetupFacts): PreflightResult[] {
   const cutOff = targets.filter(({ login }) => login.user !== '' && login.user !== userOf(login));
   if (password === 'nopass' || cutOff.length === 0) return [];
-  const message = `With a masteruser but no masterauth, ${namesOf(cutOff.map(({ node }) => node))} could no longer replicate.`;
+  const message = say`With a masteruser but no masterauth, ${namesOf(cutOff.map(({ node }) => node))} could no longer replicate.`;
   const remedy = "First set masterauth to the password of that user, or masteruser to ''.";
   return [refused(message, remedy)];
 }
@@ -61,7 +62,7 @@ function judgeLogin(
     const login = { ...target.login, ...(isUser ? { user: step.value ?? '' } : { password }) };
     const master = all.find((one) => shardOf(one) === shardOf(target) && !acceptsReplica(one.users, login));
     if (master === undefined) return [];
-    const message = `${nameOfRef(master.node)} would refuse the login of a replica with this ${step.name}.`;
+    const message = say`${mention(master.node)} would refuse the login of a replica with this ${step.name}.`;
     const remedy = isUser
       ? withFlag(
           'If that user has another password, add --allow-downtime, and set masterauth right afterwards.',
@@ -80,9 +81,9 @@ function passwordRemedy(user: string): string {
 
 function judgeUsers(step: CopyUsers, all: readonly Setup[], ownUser: string): PreflightResult[] {
   const source = all.find(({ node }) => node.id === step.source.id);
-  const from = nameOfRef(step.source);
+  const from = mention(step.source);
   const logins = [...new Map(all.map(({ login }) => [JSON.stringify(login), login])).values()];
-  const remedy = `Correct that user on ${from}, or choose another node with --from.`;
+  const remedy = say`Correct that user on ${from}, or choose another node with --from.`;
   return step.targets.flatMap((changes) => {
     const target = all.find(({ node }) => node.id === changes.node.id);
     if (source === undefined || target === undefined) return [];
@@ -101,9 +102,9 @@ function judgeUsers(step: CopyUsers, all: readonly Setup[], ownUser: string): Pr
     const messages = [
       ...copied
         .filter((name) => !source.users.has(name))
-        .map((name) => `${from} no longer has the user ${name}.`),
+        .map((name) => say`${from} no longer has the user ${name}.`),
       ...lost.map(
-        (command) => `trib's own user ${ownUser} would lose +${command}, which it lacks on ${from}.`,
+        (command) => say`trib's own user ${ownUser} would lose +${command}, which it lacks on ${from}.`,
       ),
     ];
     return [
@@ -123,7 +124,7 @@ function judgeUsers(step: CopyUsers, all: readonly Setup[], ownUser: string): Pr
       ...target.denied.map((part) =>
         unknown(
           part,
-          `${nameOfRef(target.node)} does not let trib read its ${part}, so it is unknown whether replicas can still log in.`,
+          say`${mention(target.node)} does not let trib read its ${part}, so it is unknown whether replicas can still log in.`,
         ),
       ),
     ];
@@ -133,12 +134,12 @@ function judgeUsers(step: CopyUsers, all: readonly Setup[], ownUser: string): Pr
 /** The categories of a server list all its commands. */
 export function unsupportedRoles(roles: readonly string[], source: Setup, target: Setup): PreflightResult[] {
   if (roles.length === 0 || target.roles.size > 0 || !isOtherRelease(source, target)) return [];
-  const [name, what] = [nameOfRef(target.node), listOf('ACL role', roles)];
+  const [name, what] = [mention(target.node), listOf('ACL role', roles)];
   if (target.categories.size === 0 || commandsIn(target.categories).includes('acl|setrole')) return [];
   return [
     refused(
-      `${name} cannot take the ${what}: ${brandedVersion(target.info)} has no roles.`,
-      `Upgrade it first, or replace the roles on ${nameOfRef(source.node)} by rules of the users.`,
+      say`${name} cannot take the ${what}: ${brandedVersion(target.info)} has no roles.`,
+      say`Upgrade it first, or replace the roles on ${mention(source.node)} by rules of the users.`,
     ),
   ];
 }
@@ -150,15 +151,15 @@ function narrowedRole(user: string, changes: UserChanges, source: Setup, target:
     .filter((command) => mayRun(target, user, command) && !mayRun(between, user, command))
     .map((command) =>
       refused(
-        `trib's own user ${user} would lose +${command} on ${nameOfRef(target.node)} when its role changes.`,
+        say`trib's own user ${user} would lose +${command} on ${mention(target.node)} when its role changes.`,
         'Log in as a user whose roles do not change.',
       ),
     );
 }
 
 /** A node that has lost its users lets anyone replicate. That must not prevent its repair while no replica relies on it. */
-function cutOff(login: Login, target: Setup, all: readonly Setup[], remedy: string): PreflightResult {
-  const message = `Replicas could no longer replicate from ${nameOfRef(target.node)} as the user ${userOf(login)}.`;
+function cutOff(login: Login, target: Setup, all: readonly Setup[], remedy: Text): PreflightResult {
+  const message = say`Replicas could no longer replicate from ${mention(target.node)} as the user ${userOf(login)}.`;
   const isBare = (one: Setup): boolean => one.users.size === 1 && isOpen(one, 'default');
   const isRepair =
     isBare(target) &&
@@ -174,7 +175,7 @@ function cutOff(login: Login, target: Setup, all: readonly Setup[], remedy: stri
 /** A node that has lost its users in a restart has a default user without a password. */
 function openLogin(user: string, source: Setup, target: Setup): PreflightResult[] {
   if (!isOpen(source, user) || isOpen(target, user)) return [];
-  const message = `Anyone could log in as the user ${user}, which has no password on ${nameOfRef(source.node)}.`;
+  const message = say`Anyone could log in as the user ${user}, which has no password on ${mention(source.node)}.`;
   const remedy =
     "Copy from a node that has the password. To remove it on purpose, set requirepass to '' with trib config set.";
   return [refusedUnless(user !== 'default', message, remedy)];

@@ -8,14 +8,16 @@ import type { ClientPool } from '../client/pool.ts';
 import { type ClusterNode, nameOfNode, nodeById } from '../cluster/model/topology.ts';
 import { seedsOf } from '../cluster/remedies/remedy.ts';
 import { answeringMasters } from '../cluster/slots/slot-facts.ts';
-import { advice, orWithFlag, say } from '../core/advice.ts';
+import { advice, orWithFlag } from '../core/advice.ts';
 import { sumOf } from '../core/collections.ts';
 import { counted } from '../core/counted.ts';
+import { say } from '../core/text.ts';
 import { emptiedShards, indexBeforeMoves } from '../plan/hold-followers.ts';
 import { operationTraits } from '../plan/operation-traits.ts';
 import type { Plan } from '../plan/plan.ts';
 import { stepsOf } from '../plan/steps/kinds.ts';
 import { SlotSet } from '../protocol/slots/slot-set.ts';
+import { mention } from '../protocol/text/addresses.ts';
 import { hasTrait } from '../protocol/text/releases.ts';
 import { versionFrom } from '../protocol/text/server-replies.ts';
 import { askHiddenTotal } from '../survey/hidden-keys.ts';
@@ -66,28 +68,28 @@ export const misplacedKeysRule: Rule = {
   reason: 'data-at-risk',
   judge: (facts) =>
     facts.misplaced?.map(({ master, keys }) => {
-      const name = nameOfNode(master);
+      const name = mention(master);
       if (keys === undefined)
         return unknown(
           'keys',
-          `It is unknown whether ${name} has keys of slots that it does not own. As a replica, it would delete them.`,
+          say`It is unknown whether ${name} has keys of slots that it does not own. As a replica, it would delete them.`,
         );
-      const found = `${name} has ${counted(keys, 'key')} of slots that it does not own`;
+      const found = say`${name} has ${counted(keys, 'key')} of slots that it does not own`;
       const remedy = say`To move them to the owners of their slots: ${advice`trib fix ${seedsOf(facts.topology)} --search-multiple-owners`}.`;
       if (
         stepsOf(facts.plan.steps, 'reset').some(({ node }) => node.id === master.id) &&
         !followsLastSlot(master, facts)
       )
         return warning(
-          `${found}. Unless you move them first, it leaves the cluster with them, and is not reset.`,
+          say`${found}. Unless you move them first, it leaves the cluster with them, and is not reset.`,
           remedy,
         );
       if (!followsLastSlot(master, facts))
-        return warning(`${found}. To keep them, it stays a master without slots.`, remedy);
+        return warning(say`${found}. To keep them, it stays a master without slots.`, remedy);
       return refusedUnless(
         // The remedy must not be refused itself.
         facts.options.allowDataLoss === true || operationTraits[facts.plan.operation].isUrgent,
-        `${found}. It deletes them if it becomes a replica after its last slot, which trib cannot prevent.`,
+        say`${found}. It deletes them if it becomes a replica after its last slot, which trib cannot prevent.`,
         orWithFlag(say`${remedy} To discard them, add --allow-data-loss.`, '--allow-data-loss'),
       );
     }),

@@ -3,6 +3,7 @@
 import { type ModuleHost, namesOfHosts, namesOfIndexes } from '../cluster/checks/search-indexes.ts';
 import { nodeById } from '../cluster/model/topology.ts';
 import { listOf } from '../core/counted.ts';
+import { say } from '../core/text.ts';
 import { operationTraits } from '../plan/operation-traits.ts';
 import type { PreflightResult } from '../plan/reports.ts';
 import { stepsOf } from '../plan/steps/kinds.ts';
@@ -51,7 +52,7 @@ export function continues(masterId: string, replicaId: string, { plan, topology 
 function judgePresent({ master, replica }: Follower): PreflightResult[] {
   const names = namesOfModules(lackingModules(addedModules(master.modules), replica.modules));
   if (names.length === 0) return [];
-  const message = `The replica ${namesOfHosts([replica])} lacks the ${listOf('module', names)} of its master ${namesOfHosts([master])}. It cannot copy the keys or indexes of a module that it lacks, and may exit when it gets them.`;
+  const message = say`The replica ${namesOfHosts([replica])} lacks the ${listOf('module', names)} of its master ${namesOfHosts([master])}. It cannot copy the keys or indexes of a module that it lacks, and may exit when it gets them.`;
   return [warning(message, 'Load the same modules on both.')];
 }
 
@@ -64,10 +65,10 @@ function judgeNew({ master, replica }: Follower, { plan }: Facts): PreflightResu
       other === undefined
         ? `lacks the module ${module.name} of`
         : `has an older version of the module ${module.name} (${other.version}, not ${module.version}) than`;
-    const message = `${to} ${lacks} ${from}, whose snapshots ${held}. A replica exits if it cannot load that.`;
+    const message = say`${to} ${lacks} ${from}, whose snapshots ${held}. A replica exits if it cannot load that.`;
     // An unknown module may be harmless, so it must not prevent a repair.
     const isTolerated = !isKnown(module) && (other !== undefined || operationTraits[plan.operation].isUrgent);
-    const remedy = `Load the module of ${from} on ${to}. To change modules, copy the keys to a new cluster with trib sync.`;
+    const remedy = say`Load the module of ${from} on ${to}. To change modules, copy the keys to a new cluster with trib sync.`;
     return [(isTolerated ? warning : refused)(message, remedy)];
   });
 }

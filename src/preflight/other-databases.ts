@@ -6,9 +6,11 @@
 
 import { groupBy } from '../core/collections.ts';
 import { listOf } from '../core/counted.ts';
+import { say, type Text } from '../core/text.ts';
 import type { PreflightResult } from '../plan/reports.ts';
 import { stepsOf } from '../plan/steps/kinds.ts';
 import { nameSlots, SlotSet } from '../protocol/slots/slot-set.ts';
+import { mention } from '../protocol/text/addresses.ts';
 import { infoDatabases } from '../protocol/text/info.ts';
 import type { Facts, Flow, Server, WithSource } from './facts.ts';
 import { hasSource } from './facts.ts';
@@ -32,12 +34,12 @@ export function otherDatabaseNotes(scope: Scope): PreflightResult[] | undefined 
   return Array.from(bySource, ([source, moves]) => {
     const steps = moves.map(({ step }) => step);
     const slots = SlotSet.fromRanges(stepsOf(steps, 'move-slots').flatMap((step) => step.slots));
-    return note(`${describeOtherDatabases(source)} MIGRATE moves ${nameSlots(slots)} instead.`);
+    return note(say`${describeOtherDatabases(source)} MIGRATE moves ${nameSlots(slots)} instead.`);
   });
 }
 
-export function describeOtherDatabases(source: Server): string {
-  return `${source.name} has keys in ${listOf('database', otherDatabasesOf(source))}, so writes to database 0 during an atomic migration would be lost.`;
+export function describeOtherDatabases(source: Server): Text {
+  return say`${mention(source.name)} has keys in ${listOf('database', otherDatabasesOf(source))}, so writes to database 0 during an atomic migration would be lost.`;
 }
 
 export function otherDatabasesOf({ info }: Server): number[] {

@@ -6,9 +6,11 @@
 import { nodeById } from '../cluster/model/topology.ts';
 import { seedsOf } from '../cluster/remedies/remedy.ts';
 import { skipsOwnFiles } from '../cluster/settings/persistence.ts';
-import { advice, asAlternative, say, type Text, withFlag } from '../core/advice.ts';
+import { advice, asAlternative, withFlag } from '../core/advice.ts';
+import { say, type Text } from '../core/text.ts';
 import { operationTraits } from '../plan/operation-traits.ts';
 import type { PreflightResult } from '../plan/reports.ts';
+import { mention } from '../protocol/text/addresses.ts';
 import { hasAppendOnlyFile } from '../protocol/text/info.ts';
 import type { Facts, Flow } from './facts.ts';
 import { setupFor } from './joining-nodes.ts';
@@ -56,7 +58,7 @@ function persistLike({ source, target }: Flow, { topology }: Facts): Text {
   const setting = save === undefined ? ['appendonly', 'yes'] : ['save', save];
   const rewrite = target.info.get('config_file') ? ['--rewrite'] : [];
   const command = advice`trib config set ${seedsOf(topology)} ${setting} ${rewrite}`;
-  return say`This gives all nodes the persistence of ${source?.name ?? ''}: ${command}`;
+  return say`This gives all nodes the persistence of ${source ? mention(source.name) : ''}: ${command}`;
 }
 
 function objectionTo(flow: Flow, facts: Facts): PreflightResult {
@@ -72,7 +74,7 @@ function objectionTo(flow: Flow, facts: Facts): PreflightResult {
     : ['has no persistence', giveSettings];
   return refusedUnless(
     facts.options.allowDataLoss === true || (hasSlots(flow, facts) && isRepair(facts)),
-    `${target.name} ${fault}, unlike ${source?.name}, so a restart would lose the keys that it gets.`,
+    say`${mention(target.name)} ${fault}, unlike ${source ? mention(source.name) : 'the source'}, so a restart would lose the keys that it gets.`,
     [
       remedy,
       asAlternative(withFlag('To do without persistence there, add --allow-data-loss.', '--allow-data-loss')),

@@ -4,14 +4,14 @@ import { ifFailed } from '../client/command.ts';
 import type { ClientPool } from '../client/pool.ts';
 import { nodeById, type Topology } from '../cluster/model/topology.ts';
 import { groupBy } from '../core/collections.ts';
+import { say } from '../core/text.ts';
 import { operationTraits } from '../plan/operation-traits.ts';
 import type { Plan } from '../plan/plan.ts';
 import { slotsOfPlan } from '../plan/slots-of-plan.ts';
 import { type StepOf, stepsOf } from '../plan/steps/kinds.ts';
 import type { Way } from '../plan/steps/step-kind.ts';
-import { nameOfRef } from '../plan/steps/step-kind.ts';
 import { SlotSet } from '../protocol/slots/slot-set.ts';
-import { formatAddress } from '../protocol/text/addresses.ts';
+import { mention } from '../protocol/text/addresses.ts';
 import { probeClientPort, proberFor } from '../transfer/migrate/probe-port.ts';
 import { type BrokenPath, type Facts, type Flow, hasSource, type WithSource } from './facts.ts';
 
@@ -60,7 +60,7 @@ async function probeFailover(
 ): Promise<BrokenPath | undefined> {
   const view = way === 'manual' ? proberFor(master, replica, topology)?.view : undefined;
   const closed = view && (await probeClientPort(pool, view, replica, 'replication', slotsOfPlan(plan)));
-  const effect = `${nameOfRef(master)} may be unable to replicate ${nameOfRef(replica)}, which another master cannot reach`;
+  const effect = say`${mention(master)} may be unable to replicate ${mention(replica)}, which another master cannot reach`;
   return closed && { effect, cause: closed.cause, remedy: closed.remedy, isNeeded: false };
 }
 
@@ -79,7 +79,7 @@ async function probe(
   const { address, ...fault } = closed;
   return {
     ...fault,
-    effect: `${flow.source.name} cannot send keys to ${formatAddress(address)}`,
+    effect: say`${mention(flow.source.name)} cannot send keys to ${mention(address)}`,
     isNeeded: true,
   };
 }

@@ -1,7 +1,8 @@
 /** Says that a move can change the roles in the shard of a target, and holds a repair to --no-promote. Pure. */
 
 import { seedsOf } from '../cluster/remedies/remedy.ts';
-import { advice, say } from '../core/advice.ts';
+import { advice } from '../core/advice.ts';
+import { say } from '../core/text.ts';
 import { operationTraits } from '../plan/operation-traits.ts';
 import { describeStep, stepsOf } from '../plan/steps/kinds.ts';
 import { hasReplica } from './durability.ts';
@@ -15,7 +16,7 @@ export const promotionRule: Rule = {
       return stepsOf(operationTraits[plan.operation].choosesSuccessors ? plan.steps : [], 'failover').map(
         (step) =>
           refused(
-            `The repair has to ${describeStep(step)}, which --no-promote forbids.`,
+            say`The repair has to ${describeStep(step)}, which --no-promote forbids.`,
             say`To allow it: ${advice`trib fix ${seedsOf(plan)}`}`,
           ),
       );

@@ -3,10 +3,11 @@
 import { groupBy, sumOf } from '../core/collections.ts';
 import { counted, listOf } from '../core/counted.ts';
 import { escapeKey } from '../core/escape.ts';
-import { nameOfRef } from '../plan/plan.ts';
+import { say, type Text } from '../core/text.ts';
 import type { PreflightResult } from '../plan/reports.ts';
 import type { Step } from '../plan/steps/kinds.ts';
 import { addedModules, lackingModules, namesOfModules } from '../protocol/modules/loaded.ts';
+import { mention } from '../protocol/text/addresses.ts';
 import { brandedVersion } from '../protocol/text/server-replies.ts';
 import { Scope } from '../transfer/live/scope.ts';
 import { remedyForFormat } from '../transfer/readable/remedy.ts';
@@ -33,7 +34,7 @@ export const readableRule: Rule = {
     if (pairs.some(({ way }) => way === 'sync')) return judgeSync(pairs);
     const followers = (facts.unreadable ?? []).map(({ node, target }) =>
       warning(
-        `${nameOfRef(node)} cannot read the data of ${nameOfRef(target)}. If it becomes a replica of that master, it repeats full synchronizations without end.`,
+        say`${mention(node)} cannot read the data of ${mention(target)}. If it becomes a replica of that master, it repeats full synchronizations without end.`,
         'Remove it with del-node afterwards, or use del-node --drain for its master instead.',
       ),
     );
@@ -86,15 +87,15 @@ function objectionTo(
   facts: Facts,
 ): PreflightResult {
   const { source, target, keys } = flow;
-  const [from, to] = [source, target].map(titleOf);
+  const [from, to] = [titleOf(source), titleOf(target)];
   switch (mismatch.kind) {
     case 'format':
       return isWritten(flow) ? unreadableKeys(flow, facts) : unreadableSnapshot(flow, facts);
     case 'older snapshot':
-      return warning(`${to} can replicate ${from} only while no hash field has a time to live.`);
+      return warning(say`${to} can replicate ${from} only while no hash field has a time to live.`);
     case 'unknown format':
       return unchecked(
-        `It is unknown whether ${to} can read the keys of ${from}, which refuses FUNCTION DUMP.`,
+        say`It is unknown whether ${to} can read the keys of ${from}, which refuses FUNCTION DUMP.`,
         {
           node: source.name,
           command: 'FUNCTION DUMP',
@@ -104,55 +105,58 @@ function objectionTo(
     case 'unknown types':
       return unknown(
         'types',
-        `${to} lacks types that ${from} has. It is unknown whether a key uses them, because SCAN or TYPE was refused.`,
+        say`${to} lacks types that ${from} has. It is unknown whether a key uses them, because SCAN or TYPE was refused.`,
       );
     case 'untested types':
       return unknown(
         listOf('type', mismatch.types),
-        `It is unknown whether ${to} can read the ${listOf('type', mismatch.types)} of ${from}: their modules differ, and a test needs DUMP, RESTORE and a target of version 7 or newer that has a slot.`,
+        say`It is unknown whether ${to} can read the ${listOf('type', mismatch.types)} of ${from}: their modules differ, and a test needs DUMP, RESTORE and a target of version 7 or newer that has a slot.`,
       );
     case 'databases':
       return (keys > 0 ? refused : warning)(
-        `${source.name} has keys in ${listOf('database', mismatch.databases)}, which ${target.name} does not have.`,
-        `Restart ${target.name} as Valkey 9 or newer with cluster-databases ${Math.max(...mismatch.databases) + 1} or more.`,
+        say`${mention(source.name)} has keys in ${listOf('database', mismatch.databases)}, which ${mention(target.name)} does not have.`,
+        say`Restart ${mention(target.name)} as Valkey 9 or newer with cluster-databases ${Math.max(...mismatch.databases) + 1} or more.`,
       );
     case 'modules':
       return warning(
-        `${target.name} lacks the ${listOf('module', mismatch.modules)} of ${source.name}. It can read the types of the keys that it receives.`,
+        say`${mention(target.name)} lacks the ${listOf('module', mismatch.modules)} of ${mention(source.name)}. It can read the types of the keys that it receives.`,
       );
     case 'key': {
       const { key, type, modules } = mismatch;
       const [what, needed] =
         modules.length === 0
           ? ['its fields have times to live', 'Redis 7.4, Valkey 9 or newer']
-          : [`it has the type ${type}`, `a server with the ${listOf('module', modules)} of ${source.name}`];
+          : [
+              `it has the type ${type}`,
+              say`a server with the ${listOf('module', modules)} of ${mention(source.name)}`,
+            ];
       return refused(
-        `${to} cannot read the key "${escapeKey(key)}" of ${from}: ${what}.`,
-        `Run ${needed} on ${target.name}.`,
+        say`${to} cannot read the key "${escapeKey(key)}" of ${from}: ${what}.`,
+        say`Run ${needed} on ${mention(target.name)}.`,
       );
     }
   }
 }
 
 function unreadableKeys({ step, source, target, keys }: Pair, { plan }: Facts): PreflightResult {
-  const message = `${titleOf(target)} cannot read the keys of ${titleOf(source)}.`;
+  const message = say`${titleOf(target)} cannot read the keys of ${titleOf(source)}.`;
   if (step.kind === 'move-slots' && keys === 0 && plan.options.engine !== 'atomic')
-    return warning(`${message} The slots are empty; a write to them may stop the move.`);
+    return warning(say`${message} The slots are empty; a write to them may stop the move.`);
   return refused(message, remedyForFormat(target.name, source.info, target.info));
 }
 
 function unreadableSnapshot({ source, target }: Pair, facts: Facts): PreflightResult {
-  const [master, replica] = [source, target].map(titleOf);
+  const [master, replica] = [titleOf(source), titleOf(target)];
   if (continues(source.id, target.id, facts))
     return warning(
-      `${replica} will follow ${master} only until it needs a full synchronization. Replace it next.`,
+      say`${replica} will follow ${master} only until it needs a full synchronization. Replace it next.`,
     );
   return refused(
-    `${replica} cannot be a replica of ${master}: it cannot read all data of that version.`,
+    say`${replica} cannot be a replica of ${master}: it cannot read all data of that version.`,
     'Use a server of the same or a newer version as the replica. To change to an older server or between Redis and Valkey, copy the data to a new cluster with trib sync.',
   );
 }
 
-function titleOf({ name, info }: Server): string {
-  return `${name} (${brandedVersion(info)})`;
+function titleOf({ name, info }: Server): Text {
+  return say`${mention(name)} (${brandedVersion(info)})`;
 }

@@ -2,9 +2,11 @@
 
 import type { ClientPool } from '../client/pool.ts';
 import { nameOfNode, nodeById, type Topology } from '../cluster/model/topology.ts';
+import { say } from '../core/text.ts';
 import { newFollowerSteps } from '../plan/hold-followers.ts';
 import type { Plan } from '../plan/plan.ts';
 import { stepsOf } from '../plan/steps/kinds.ts';
+import { mention } from '../protocol/text/addresses.ts';
 import type { Facts } from './facts.ts';
 import { type Rule, warning } from './rule.ts';
 import { findClient } from './sample-clients.ts';
@@ -39,11 +41,11 @@ export const replicaReadersRule: Rule = {
     return [
       isRemoved
         ? warning(
-            `Clients read from ${name}, which does not redirect reads before it leaves. Some, such as node-redis, then get CLUSTERDOWN.`,
+            say`Clients read from ${mention(name)}, which does not redirect reads before it leaves. Some, such as node-redis, then get CLUSTERDOWN.`,
             'Stop that server as soon as it has left.',
           )
         : warning(
-            `Clients read from replicas, such as ${name}. A replica that gets another master can answer nil for existing keys until its copy has ended.`,
+            say`Clients read from replicas, such as ${mention(name)}. A replica that gets another master can answer nil for existing keys until its copy has ended.`,
             'If that matters, let them read from the masters meanwhile.',
           ),
     ];

@@ -1,9 +1,11 @@
 /** Checks that each key fits into one command to its target. Pure. */
 
-import { asAlternative, say, withFlag } from '../core/advice.ts';
+import { asAlternative, withFlag } from '../core/advice.ts';
 import { byteCount } from '../core/byte-count.ts';
 import { escapeKey } from '../core/escape.ts';
+import { say } from '../core/text.ts';
 import type { PreflightResult } from '../plan/reports.ts';
+import { mention } from '../protocol/text/addresses.ts';
 import { requestLimits } from '../protocol/text/request-limit.ts';
 import { type Flow, isWritten } from './facts.ts';
 import { couldBeAtomic } from './protection.ts';
@@ -47,14 +49,14 @@ function unknownLimits({ way, source, target }: Flow): PreflightResult[] {
   const objections: PreflightResult[] = [];
   const command = 'CONFIG GET';
   if (target.settings === undefined) {
-    const message = `proto-max-bulk-len and client-query-buffer-limit of ${target.name} are unknown, because it refuses ${command}.`;
+    const message = say`proto-max-bulk-len and client-query-buffer-limit of ${mention(target.name)} are unknown, because it refuses ${command}.`;
     objections.push(unchecked(message, { node: target.name, command, subject: 'the size limit for keys' }));
   }
   const blocked = way === 'import' ? target : source;
   if (blocked !== undefined && blocked.settings === undefined) {
     const assumption =
       'trib assumes a node timeout of 15 s; if it is shorter, a large key can cause a failover.';
-    const message = `The node timeout of ${blocked.name} is unknown, because it refuses ${command}. ${assumption}`;
+    const message = say`The node timeout of ${mention(blocked.name)} is unknown, because it refuses ${command}. ${assumption}`;
     objections.push(
       unchecked(message, { node: blocked.name, command, subject: 'the node timeout', assumption }),
     );
@@ -70,8 +72,8 @@ export function oversized({ target, largeKeys }: Flow): PreflightResult[] {
         .filter((limit) => bytes > limit.bytes)
         .map(({ setting, bytes: limit }) =>
           (isPayload ? refused : warning)(
-            `The key "${escapeKey(key)}" (${byteCount(bytes)}) ${isPayload ? 'exceeds' : 'may exceed'} ${setting} of ${target.name} (${byteCount(limit)}).`,
-            `Raise ${setting} on ${target.name} and its replicas.`,
+            say`The key "${escapeKey(key)}" (${byteCount(bytes)}) ${isPayload ? 'exceeds' : 'may exceed'} ${setting} of ${mention(target.name)} (${byteCount(limit)}).`,
+            say`Raise ${setting} on ${mention(target.name)} and its replicas.`,
           ),
         ),
     );

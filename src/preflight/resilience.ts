@@ -1,14 +1,16 @@
 /** Warns of a plan that leaves the cluster less able to survive a failure. */
 
 import type { ClientPool } from '../client/pool.ts';
-import { nameOfNode, nodeById, type Topology } from '../cluster/model/topology.ts';
+import { nodeById, type Topology } from '../cluster/model/topology.ts';
 import { seedsOf } from '../cluster/remedies/remedy.ts';
+import { say } from '../core/text.ts';
 import { emptiedShards } from '../plan/hold-followers.ts';
 import { operationTraits } from '../plan/operation-traits.ts';
 import type { Plan } from '../plan/plan.ts';
 import { predictRoles, rolesOf } from '../plan/predict-roles.ts';
 import { mastersLeftAlone } from '../plan/replica-order.ts';
 import { demotions, losingReplicas, weakenings } from '../plan/resilience.ts';
+import { mention } from '../protocol/text/addresses.ts';
 import { askMigration } from '../steps/replica-migration.ts';
 import { askReplicaQuota } from '../survey/ask-settings.ts';
 import type { Outlook } from './facts.ts';
@@ -22,7 +24,7 @@ export const resilienceRule: Rule = {
     const demoted = operationTraits[plan.operation].reportsDemotions ? [] : demotions(before, roles, seeds);
     const gaps = mastersLeftAlone(plan, topology).map(
       (master) =>
-        `${nameOfNode(master)} has no replica with its data until its new one has synchronized. If it fails meanwhile, its shard is down, and loses all that it has not saved. To avoid that, first add a further replica.`,
+        say`${mention(master)} has no replica with its data until its new one has synchronized. If it fails meanwhile, its shard is down, and loses all that it has not saved. To avoid that, first add a further replica.`,
     );
     const messages = [...demoted, ...weakenings(before, roles, minReplicas), ...gaps];
     return messages.map((message) => warning(message));

@@ -3,6 +3,7 @@
 import { replicasOf, type Topology } from '../cluster/model/topology.ts';
 import { asAlternative, withFlag } from '../core/advice.ts';
 import { groupBy } from '../core/collections.ts';
+import { say, type Text } from '../core/text.ts';
 import { traitsOf } from '../move/protocol.ts';
 import { type Plan, skipsSave } from '../plan/plan.ts';
 import type { PreflightResult } from '../plan/reports.ts';
@@ -194,7 +195,7 @@ function without(purpose: Purpose, facts: Facts): PreflightResult[] {
   const cause = own.every(({ why }) => why === 'not replayable')
     ? `rename-command has removed ${names}`
     : `trib may not run ${names}`;
-  const text = (list: string): string => `${cause} on ${list}, so ${effects[purpose]}.`;
+  const text = (list: Text): Text => say`${cause} on ${list}, so ${effects[purpose]}.`;
   if (purpose !== 'copies' && purpose !== 'saving') return [noteAbout(nodes, text)];
   const missing = own.flatMap(missingRule);
   // With the rights for copies alone, such a target would still not save the keys.

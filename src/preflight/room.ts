@@ -4,11 +4,13 @@ import { nodeById } from '../cluster/model/topology.ts';
 import { seedsOf } from '../cluster/remedies/remedy.ts';
 import { evictableBytes } from '../cluster/settings/eviction.ts';
 import { effectOfLimit, hasLowerLimit, isNearLimit, memoryOf } from '../cluster/settings/memory.ts';
-import { advice, asAlternative, say, withFlag } from '../core/advice.ts';
+import { advice, asAlternative, withFlag } from '../core/advice.ts';
 import { byteCount } from '../core/byte-count.ts';
 import { groupBy } from '../core/collections.ts';
+import { say, sentences, type Text } from '../core/text.ts';
 import { unavoidable } from '../core/unavoidable.ts';
 import type { MemoryEstimate, PreflightResult } from '../plan/reports.ts';
+import { mention } from '../protocol/text/addresses.ts';
 import { replicaLinks } from '../protocol/text/info.ts';
 import { hasBug, hasTrait } from '../protocol/text/releases.ts';
 import { brandedVersion, versionOf } from '../protocol/text/server-replies.ts';
@@ -68,7 +70,7 @@ function growthOf(flows: readonly Flow[]): number {
 
 function judgeRoom({ id, name, info }: Server, flows: readonly Flow[], facts: Facts): PreflightResult[] {
   if (!info.has('maxmemory'))
-    return [unknown('limit', `The memory limit of ${name} is unknown: INFO does not report it.`)];
+    return [unknown('limit', say`The memory limit of ${mention(name)} is unknown: INFO does not report it.`)];
   const memory = memoryOf(info);
   const { usedBytes, limitBytes, evicts } = memory;
   const neededBytes = usedBytes + growthOf(flows);
@@ -76,16 +78,16 @@ function judgeRoom({ id, name, info }: Server, flows: readonly Flow[], facts: Fa
   if (addsNothing || !Number.isFinite(limitBytes)) return [];
   if (neededBytes <= limitBytes) return flows.filter(({ hidesSizes }) => hidesSizes).map(roughEstimate);
   const effect = effectOfLimit(memory);
-  const excess = `${name} needs about ${byteCount(neededBytes)}, but its maxmemory is ${byteCount(limitBytes)}`;
+  const excess = say`${mention(name)} needs about ${byteCount(neededBytes)}, but its maxmemory is ${byteCount(limitBytes)}`;
   if (flows.every((flow) => changesNothing(flow, neededBytes)))
-    return [warning(`${excess}: as a master it will ${effect}.`)];
+    return [warning(say`${excess}: as a master it will ${effect}.`)];
   const { plan } = facts;
   if (mayEvict(facts, id) && (evicts || plan.options.allowEviction === true)) {
     const keys = flows.reduce((sum, flow) => sum + flow.keys, 0);
     const share = Math.min(1, (neededBytes - limitBytes) / Math.max(1, growthOf(flows)));
     const count =
       evicts && keys > 0 ? `, about ${Math.ceil(keys * share)} if they are as large as the new ones` : '';
-    return [warning(unavoidable('evicting-cache', `${excess}: it will ${effect}${count}.`))];
+    return [warning(unavoidable('evicting-cache', say`${excess}: it will ${effect}${count}.`))];
   }
   const canRollBack =
     nodeById(facts.topology, id)?.importing.length && flows.some(({ step }) => step.kind === 'move-slots');
@@ -98,7 +100,7 @@ function judgeRoom({ id, name, info }: Server, flows: readonly Flow[], facts: Fa
       ? [asAlternative(say`To undo the half-done moves: ${advice`trib fix ${seedsOf(plan)} --roll-back`}.`)]
       : []),
   ];
-  const message = `${excess}: it would ${effect}. ${whyStore(id, flows) ?? ''}`.trim();
+  const message = sentences(say`${excess}: it would ${effect}.`, whyStore(id, flows));
   return [refused(message, hint)];
 }
 
@@ -138,18 +140,19 @@ function judgeEvictions(target: Server, own: readonly Flow[], facts: Facts): Pre
   const risk =
     plan.options.engine === 'migrate' || copying !== undefined ? undefined : riskOfAtomic(target, flows);
   if (risk === undefined) return [];
-  if (!own.some(({ way }) => way === 'atomic')) return [note(`${risk}, so the slots move with MIGRATE.`)];
+  if (!own.some(({ way }) => way === 'atomic')) return [note(say`${risk}, so the slots move with MIGRATE.`)];
   // A migration that only fails harms no key.
   if (!mayHideEvictions(target, flows) || plan.options.allowEviction === true)
-    return [warning(`${risk}.`, 'Use --engine migrate.')];
-  return [withReason(refused(`${risk}.`, migrateOr('--allow-eviction')), 'data-at-risk')];
+    return [warning(say`${risk}.`, 'Use --engine migrate.')];
+  return [withReason(refused(say`${risk}.`, migrateOr('--allow-eviction')), 'data-at-risk')];
 }
 
-function riskOfAtomic(target: Server, flows: readonly Flow[]): string | undefined {
-  const start = `${target.name} may evict keys. In an atomic migration of ${brandedVersion(target.info)}`;
-  if (mayHideEvictions(target, flows)) return `${start}, its replicas would keep them and could crash later`;
+function riskOfAtomic(target: Server, flows: readonly Flow[]): Text | undefined {
+  const start = say`${mention(target.name)} may evict keys. In an atomic migration of ${brandedVersion(target.info)}`;
+  if (mayHideEvictions(target, flows))
+    return say`${start}, its replicas would keep them and could crash later`;
   return mayFailImport(target, flows)
-    ? `${start}, it cannot evict the new ones and could run out of memory`
+    ? say`${start}, it cannot evict the new ones and could run out of memory`
     : undefined;
 }
 
@@ -165,7 +168,7 @@ function changesNothing({ way, source, target }: Flow, neededBytes: number): boo
 }
 
 function roughEstimate({ source, target }: Flow): PreflightResult {
-  const message = `The sizes of the keys are unknown, because ${source?.name} refuses MEMORY USAGE. They fit on ${target.name} if they are of average size.`;
+  const message = say`The sizes of the keys are unknown, because ${source ? mention(source.name) : 'the source'} refuses MEMORY USAGE. They fit on ${mention(target.name)} if they are of average size.`;
   return unchecked(message, {
     node: (source ?? target).name,
     command: 'MEMORY USAGE',

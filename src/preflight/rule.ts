@@ -1,9 +1,11 @@
 /** Defines a rule of the preflight, and builds its results. Pure. */
 
-import { asAlternative, type Hint, remediesOf, type Text, withFlag } from '../core/advice.ts';
+import { adviceKey, asAlternative, type Hint, remediesOf, withFlag } from '../core/advice.ts';
 import type { Reason } from '../core/reasons.ts';
 import { shortList } from '../core/short-list.ts';
+import { joinText, type Text } from '../core/text.ts';
 import type { DeniedCheck, PreflightResult } from '../plan/reports.ts';
+import { mention } from '../protocol/text/addresses.ts';
 import type { Facts } from './facts.ts';
 
 export interface Rule {
@@ -35,17 +37,17 @@ export const warning = withOutcome('warning');
 export const refused = withOutcome('refused');
 
 /** A note in which terminals may leave out some of the nodes. Not for a risk to data. */
-export function noteAbout(names: readonly string[], text: (list: string) => string): PreflightResult {
-  const [message, summary] = [text(names.join(', ')), text(shortList(names))];
-  return { ...note(message), ...(summary !== message && { summary }) };
+export function noteAbout(names: readonly string[], text: (list: Text) => Text): PreflightResult {
+  const [message, summary] = [text(joinText(names.map(mention), ', ')), text(shortList(names.map(mention)))];
+  return { ...note(message), ...(adviceKey(summary) !== adviceKey(message) && { summary }) };
 }
 
-export function unknown(fact: string, message: string): PreflightResult {
+export function unknown(fact: string, message: Text): PreflightResult {
   return { outcome: 'unknown', message, fact };
 }
 
 /** People get one warning for all of these. */
-export function unchecked(message: string, denied: DeniedCheck): PreflightResult {
+export function unchecked(message: Text, denied: DeniedCheck): PreflightResult {
   return { outcome: 'unknown', message, denied };
 }
 

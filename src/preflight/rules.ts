@@ -1,7 +1,8 @@
 /** Lists the rules that every plan must pass before its first change, and applies them. Pure. */
 
-import { adviceKey, asState, distinctAdvice, joinText } from '../core/advice.ts';
+import { adviceKey, asState, distinctAdvice } from '../core/advice.ts';
 import { TribError } from '../core/errors.ts';
+import { joinText } from '../core/text.ts';
 import type { TribEvent } from '../events/events.ts';
 import type { PreflightResult } from '../plan/reports.ts';
 import { functionsRule, usersRule } from './applications.ts';

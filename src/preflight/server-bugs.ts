@@ -3,10 +3,12 @@
 import { mastersOf } from '../cluster/model/topology.ts';
 import { openSlotsOf } from '../cluster/slots/replica-slots.ts';
 import { orWithFlag } from '../core/advice.ts';
+import { say } from '../core/text.ts';
 import { unavoidable } from '../core/unavoidable.ts';
 import { operationTraits } from '../plan/operation-traits.ts';
 import type { PreflightResult } from '../plan/reports.ts';
 import { slotsOfPlan } from '../plan/slots-of-plan.ts';
+import { mention } from '../protocol/text/addresses.ts';
 import { commandStats } from '../protocol/text/info.ts';
 import { crashesAtExpiry, serverHasBug } from '../protocol/text/server-bugs.ts';
 import { brandedVersion } from '../protocol/text/server-replies.ts';
@@ -40,7 +42,7 @@ export function mayCrashAtExpiry({ step, way, source, keys }: Flow): boolean {
 
 function judgeConsumers({ way, source, keys }: Flow, { options }: Facts): PreflightResult[] {
   if (source?.hasFatalConsumers !== true || way !== 'migrate' || keys === 0) return [];
-  const message = `Clients of ${source.name} read streams with XREADGROUP. ${brandedVersion(source.info)} crashes if a stream moves while such a client is blocked on it.`;
+  const message = say`Clients of ${mention(source.name)} read streams with XREADGROUP. ${brandedVersion(source.info)} crashes if a stream moves while such a client is blocked on it.`;
   const remedy = orWithFlag(
     'Upgrade to the latest patch release, or stop the consumers during the move. If they never block, or their streams do not move, add --allow-data-loss.',
     '--allow-data-loss',
@@ -53,7 +55,7 @@ function judgeExpiry(flow: Flow): PreflightResult[] {
   if (source === undefined || !mayCrashAtExpiry(flow)) return [];
   const message = unavoidable(
     'expiry-crash',
-    `${source.name} runs ${brandedVersion(source.info)}, which can crash if a client reads an expired key while its slot moves.`,
+    say`${mention(source.name)} runs ${brandedVersion(source.info)}, which can crash if a client reads an expired key while its slot moves.`,
   );
   return [warning(message, 'Upgrade to the latest patch release first.')];
 }
@@ -72,9 +74,9 @@ function judgeMsetex(flow: Flow, facts: Facts): PreflightResult[] {
   const { source, way } = flow;
   if (source === undefined) return [];
   const { plan, options, copying } = facts;
-  const start = `Clients of ${source.name} write with MSETEX, and a bug of ${brandedVersion(source.info)}`;
+  const start = say`Clients of ${mention(source.name)} write with MSETEX, and a bug of ${brandedVersion(source.info)}`;
   if (hasMsetexBug(flow, 'never-redirects-msetex')) {
-    const message = `${start} keeps it from redirecting that command. After a move they write to the former owner, where nobody can read the keys.`;
+    const message = say`${start} keeps it from redirecting that command. After a move they write to the former owner, where nobody can read the keys.`;
     const remedy = orWithFlag(
       'Have the clients use SET or MSET instead, and then run CONFIG RESETSTAT there. To proceed anyway, add --allow-data-loss.',
       '--allow-data-loss',
@@ -82,11 +84,11 @@ function judgeMsetex(flow: Flow, facts: Facts): PreflightResult[] {
     return [refusedUnless(options.allowDataLoss === true || closesOpenSlots(facts), message, remedy)];
   }
   if (!dropsMsetex(flow)) return [];
-  const risk = `${start} drops these writes during an atomic migration.`;
+  const risk = say`${start} drops these writes during an atomic migration.`;
   if (way === 'atomic') return [refusedUnless(options.allowDataLoss, risk, migrateOr('--allow-data-loss'))];
   return plan.options.engine === 'migrate' || copying !== undefined
     ? []
-    : [note(`${risk} The slots move with MIGRATE.`)];
+    : [note(say`${risk} The slots move with MIGRATE.`)];
 }
 
 /** True if the plan finishes a move that has begun. Refusing it would leave slots open, and protect nothing. */

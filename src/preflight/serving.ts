@@ -7,12 +7,14 @@ import { evictableBytes } from '../cluster/settings/eviction.ts';
 import { memoryOf } from '../cluster/settings/memory.ts';
 import { describeRemedy, withFlag } from '../core/advice.ts';
 import { byteCount } from '../core/byte-count.ts';
+import { joinText, say } from '../core/text.ts';
 import { operationTraits } from '../plan/operation-traits.ts';
 import { rolesOf } from '../plan/predict-roles.ts';
 import type { PreflightResult } from '../plan/reports.ts';
 import { leftUnprotected } from '../plan/resilience.ts';
 import { replicasBeforeMoves } from '../plan/shards.ts';
 import { stepsOf } from '../plan/steps/kinds.ts';
+import { mention } from '../protocol/text/addresses.ts';
 import type { InfoFields } from '../protocol/text/info.ts';
 import { hasBug } from '../protocol/text/releases.ts';
 import {
@@ -77,7 +79,7 @@ function judgeHeadroom({ step, source }: Flow): PreflightResult[] {
   if (!keepsLatencies || limitBytes - usedBytes + evictableBytes(info) >= bytesForMove) return [];
   return [
     warning(
-      `${name} may refuse writes with OOM during the move, which takes about ${byteCount(bytesForMove)} of its memory: it is at its maxmemory, and can evict little or nothing (${policy}).`,
+      say`${mention(name)} may refuse writes with OOM during the move, which takes about ${byteCount(bytesForMove)} of its memory: it is at its maxmemory, and can evict little or nothing (${policy}).`,
       'To avoid that, raise its maxmemory by 1 MB first.',
     ),
   ];
@@ -95,10 +97,15 @@ export function mayDropImport({ step, target: { info } }: Route): boolean {
 function judgeImport(flow: Flow, { plan, copying }: Facts): PreflightResult[] {
   if (!mayDropImport(flow) || plan.options.engine === 'migrate' || copying !== undefined) return [];
   const { name, info } = flow.target;
-  const risk = `${name} has min-replicas-to-write. If it lost a replica during an atomic migration, ${brandedVersion(info)} would drop the remaining keys`;
+  const risk = say`${mention(name)} has min-replicas-to-write. If it lost a replica during an atomic migration, ${brandedVersion(info)} would drop the remaining keys`;
   return flow.way === 'atomic'
-    ? [withReason(refused(`${risk}.`, withFlag('Use --engine migrate.', '--engine migrate')), 'data-at-risk')]
-    : [note(`${risk}, so the slots move with MIGRATE.`)];
+    ? [
+        withReason(
+          refused(say`${risk}.`, withFlag('Use --engine migrate.', '--engine migrate')),
+          'data-at-risk',
+        ),
+      ]
+    : [note(say`${risk}, so the slots move with MIGRATE.`)];
 }
 
 function refusalsOf(server: Server, ignored: readonly string[], { plan }: Facts): PreflightResult[] {
@@ -106,11 +113,14 @@ function refusalsOf(server: Server, ignored: readonly string[], { plan }: Facts)
   const refusals = writeRefusalsOf(info, settings ?? new Map(), address, seedsOf(plan))
     .filter(({ code }) => !ignored.includes(code))
     .map(({ reason, remedy, inGroup = remedy }) =>
-      refused(`${name} refuses writes: ${reason}.`, describeRemedy(plan.standalone ? inGroup : remedy)),
+      refused(
+        say`${mention(name)} refuses writes: ${reason}.`,
+        describeRemedy(plan.standalone ? inGroup : remedy),
+      ),
     );
   const dependsOnSettings = info.get('rdb_last_bgsave_status') === 'err' || needsReplicasToWrite(info);
   if (settings !== undefined || refusals.length > 0 || !dependsOnSettings) return refusals;
-  const message = `It is unknown whether ${name} accepts writes, because it refuses CONFIG GET.`;
+  const message = say`It is unknown whether ${mention(name)} accepts writes, because it refuses CONFIG GET.`;
   return [unchecked(message, { node: name, command: 'CONFIG GET', subject: 'whether writes are accepted' })];
 }
 
@@ -132,7 +142,9 @@ export const replicasRule: Rule = {
     if (plan.standalone) {
       const replicated = [...targets].filter(({ info }) => hasOnlineReplica(info));
       if (replicated.length === 0) return undefined;
-      return replicated.map(({ name }) => note(`trib does not wait for the replicas of ${name}.`));
+      return replicated.map(({ name }) =>
+        note(say`trib does not wait for the replicas of ${mention(name)}.`),
+      );
     }
     const lacking = [...targets]
       // A replica that is promoted first has its former master.
@@ -148,7 +160,7 @@ export const replicasRule: Rule = {
     const warnedOf = leftUnprotected(rolesOf(topology), outlook.roles);
     const names = lacking.flatMap(({ id, name }) => (warnedOf.includes(id) ? [] : name)).sort();
     if (names.length === 0) return undefined;
-    const message = `${names.join(', ')} ${names.length === 1 ? 'has' : 'have'} no live replica.`;
+    const message = say`${joinText(names.map(mention), ', ')} ${names.length === 1 ? 'has' : 'have'} no live replica.`;
     return [note(message)];
   },
 };
@@ -162,8 +174,8 @@ export const masterauthRule: Rule = {
       .filter(({ source, target }) => source?.hasPassword === true && target.lacksMasterauth)
       .map(({ source, target }) =>
         warning(
-          `${target.name} cannot copy the data of ${source?.name}, which requires a password.`,
-          `Set masterauth on ${target.name}.`,
+          say`${mention(target.name)} cannot copy the data of ${source ? mention(source.name) : 'the source'}, which requires a password.`,
+          say`Set masterauth on ${mention(target.name)}.`,
         ),
       ),
 };

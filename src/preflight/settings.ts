@@ -8,10 +8,10 @@ import { isLocked, lockSettings } from '../cluster/settings/write-lock.ts';
 import { byteCount } from '../core/byte-count.ts';
 import { groupBy } from '../core/collections.ts';
 import { counted } from '../core/counted.ts';
-import { nameOfRef } from '../plan/plan.ts';
+import { say } from '../core/text.ts';
 import type { PreflightResult } from '../plan/reports.ts';
 import { SLOT_COUNT } from '../protocol/slots/key-slot.ts';
-import { isLoopback } from '../protocol/text/addresses.ts';
+import { isLoopback, mention } from '../protocol/text/addresses.ts';
 import { canonicalValue, numberIn } from '../protocol/text/directives.ts';
 import { infoNumber } from '../protocol/text/info.ts';
 import { canRewrite, serverHasBug, whyNoRewrite } from '../protocol/text/server-bugs.ts';
@@ -153,7 +153,7 @@ export const settingRule: Rule = {
         check?.(setup, (other) => (other === name ? value : before(other)), topology);
       if (!risk) return [];
       const remedy = `To accept that, run trib config set with --allow-${risk.of}.`;
-      const objection = refusedUnless(accepted[risk.of], `${nameOfRef(setup.node)} ${risk.effect}.`, remedy);
+      const objection = refusedUnless(accepted[risk.of], say`${mention(setup.node)} ${risk.effect}.`, remedy);
       return [risk.of === 'eviction' ? withReason(objection, 'data-at-risk') : objection];
     });
   },
@@ -161,7 +161,7 @@ export const settingRule: Rule = {
 
 function lockedByCutover({ node }: Setup): PreflightResult {
   return refused(
-    `A cutover has locked ${nameOfRef(node)} with this setting.`,
+    say`A cutover has locked ${mention(node)} with this setting.`,
     'Only trib sync with --release should let it accept writes again.',
   );
 }
@@ -184,7 +184,9 @@ export const savedRule: Rule = {
         ? '. To save it, add --rewrite'
         : `: ${whyNoRewrite(info) ?? 'there is no configuration file'}`;
     return [...groupBy(unsaved, whyUnsaved)].map(([why, some]) =>
-      warning(`${namesOf(some.map(({ node }) => node))} will forget the change at a restart${effect}${why}.`),
+      warning(
+        say`${namesOf(some.map(({ node }) => node))} will forget the change at a restart${effect}${why}.`,
+      ),
     );
   },
 };

@@ -2,14 +2,16 @@
 
 import { type Command, ifFailed, isAbsent, type Reply } from '../client/command.ts';
 import type { NodeClient } from '../client/node-client.ts';
-import { advice, asAlternative, say, withFlag } from '../core/advice.ts';
+import { advice, asAlternative, withFlag } from '../core/advice.ts';
 import { escapeKey } from '../core/escape.ts';
+import { say } from '../core/text.ts';
 import { withLengthForm } from '../protocol/rdb/back-lengths.ts';
 import { DUMP_FOOTER_BYTES } from '../protocol/rdb/dump.ts';
 import { LEAST_AMBIGUOUS_BYTES } from '../protocol/rdb/listpack.ts';
 import { unlessMalformed } from '../protocol/rdb/malformed.ts';
 import { keySlot } from '../protocol/slots/key-slot.ts';
 import { SlotSet } from '../protocol/slots/slot-set.ts';
+import { mention } from '../protocol/text/addresses.ts';
 import { infoDatabases } from '../protocol/text/info.ts';
 import { releaseWithFix } from '../protocol/text/releases.ts';
 import { hasShortLengths, readsLengthsOf } from '../protocol/text/server-bugs.ts';
@@ -107,16 +109,16 @@ export const streamLengthsRule: Rule = {
   judge: ({ unreadableStreams = [], options }) =>
     unreadableStreams.map((found) => {
       const { source, target, example } = found;
-      const effect = `${target.name} (${brandedVersion(target.info)}) would crash when a client reads`;
-      const upgrade = `Run ${fixFor(found)} or newer on ${target.name}.`;
+      const effect = say`${mention(target.name)} (${brandedVersion(target.info)}) would crash when a client reads`;
+      const upgrade = say`Run ${fixFor(found)} or newer on ${mention(target.name)}.`;
       if (example === undefined)
         return warning(
-          `trib cannot look at all streams of ${source.name} (${brandedVersion(source.info)}). If one has a message of exactly 16378 bytes, ${effect} it.`,
+          say`trib cannot look at all streams of ${mention(source.name)} (${brandedVersion(source.info)}). If one has a message of exactly 16378 bytes, ${effect} it.`,
           upgrade,
         );
       return refusedUnless(
         options.allowDataLoss,
-        `${effect} the stream "${escapeKey(example)}" of ${source.name} (${brandedVersion(source.info)}), because these releases encode one of its messages differently.`,
+        say`${effect} the stream "${escapeKey(example)}" of ${mention(source.name)} (${brandedVersion(source.info)}), because these releases encode one of its messages differently.`,
         [
           upgrade,
           asAlternative(

@@ -4,15 +4,16 @@ import { SaveStopped } from '../client/command.ts';
 import type { NodeClient } from '../client/node-client.ts';
 import { type Context, reportingWait } from '../context/context.ts';
 import { TribError } from '../core/errors.ts';
+import { say } from '../core/text.ts';
 import { DataWait, stallLimit } from '../data-wait/wait.ts';
-import { formatAddress } from '../protocol/text/addresses.ts';
+import { mention } from '../protocol/text/addresses.ts';
 
 /**
  * Waits as long as the server's work on the file advances. Throws a SaveStopped, another TribError, or
  * Interrupted.
  */
 export async function untilAppendOnlyFile(client: NodeClient, context: Context): Promise<void> {
-  const name = formatAddress(client.address);
+  const name = mention(client.address);
   const isComplete = async (): Promise<boolean> => {
     const info = await client.info('persistence');
     const [isRunning, isDue] = ['in_progress', 'scheduled'].map(
@@ -23,11 +24,11 @@ export async function untilAppendOnlyFile(client: NodeClient, context: Context):
     if (!isRunning && info.get('aof_last_bgrewrite_status') === 'err')
       throw new TribError(
         'failed',
-        `${name} could not write its append only file. See its log and its disk.`,
+        say`${name} could not write its append only file. See its log and its disk.`,
       );
     return false;
   };
-  const state = `${name} is writing its append only file`;
+  const state = say`${name} is writing its append only file`;
   const wait = new DataWait(context, stallLimit(context), () => [{ node: client, saves: true }]);
   const report = reportingWait(context, state, wait);
   await wait.until(

@@ -1,5 +1,8 @@
 /** Compares the copies of a watched master's data. Sentinels choose by priority first, so they may promote an old one. Pure. */
+
 import { counted } from '../core/counted.ts';
+import { say, type Text } from '../core/text.ts';
+import { mention } from '../protocol/text/addresses.ts';
 import {
   type Group,
   nameOf,
@@ -32,27 +35,27 @@ export function describeLack(
   group: Group,
   watched: WatchedMaster,
   contenders: readonly Server[],
-): string | undefined {
+): Text | undefined {
   const [names, master] = [namesOf(contenders), nameOf(watched.master)];
   const old = contenders.filter(isOfUnknownAge);
   if (old.length > 0)
-    return `${namesOf(old)} has not been connected to ${master} since it started. Its promotion discards every write that is not in the file that it has loaded.`;
+    return say`${namesOf(old)} has not been connected to ${mention(master)} since it started. Its promotion discards every write that is not in the file that it has loaded.`;
   if (contenders.length === 0) return undefined;
   const keys = Math.max(...contenders.map(keysOf));
   const [other] = unlinkedWithKeys(watched.replicas, contenders);
   if (other !== undefined && isMuchMore(keysOf(other), keys))
-    return `${names} has ${counted(keys, 'key')}. Its promotion discards the ${keysOf(other)} of ${nameOf(other)}, which has other data.`;
+    return say`${names} has ${counted(keys, 'key')}. Its promotion discards the ${keysOf(other)} of ${mention(other)}, which has other data.`;
   if (contenders.some(({ view }) => view?.linkUp === true)) return undefined;
   const own = Math.max(...contenders.map(offsetOf));
   const best = bestCopy(watched, contenders);
   if (best !== undefined && offsetOf(best) > own)
-    return `${names} is not connected to its master. Its promotion discards the last ${offsetOf(best) - own} bytes of writes, which ${nameOf(best)} has.`;
+    return say`${names} is not connected to its master. Its promotion discards the last ${offsetOf(best) - own} bytes of writes, which ${mention(best)} has.`;
   if (watched.master.view !== undefined) return undefined;
   const silentMs = Math.min(...watchersOf(group, watched.name).map(({ view }) => view.silentMs));
   const downSeconds = Math.min(...contenders.map(({ view }) => view?.linkDownSeconds ?? 0));
   const missedSeconds = Math.floor(downSeconds - silentMs / 1000);
   if (missedSeconds <= toleranceSeconds) return undefined;
-  return `${names} lost its link ${missedSeconds} s before ${master} failed. Its promotion discards the writes of that time.`;
+  return say`${names} lost its link ${missedSeconds} s before ${mention(master)} failed. Its promotion discards the writes of that time.`;
 }
 
 /** The server that is furthest in the history of these replicas. */

@@ -1,7 +1,9 @@
 /** Finds a master by its name among the Sentinels, and a replica by its address. */
+
 import { TribError } from '../core/errors.ts';
 import { foreign, quotedInput } from '../core/secrets.ts';
-import { parseAddress, sameAddress } from '../protocol/text/addresses.ts';
+import { joinText, say } from '../core/text.ts';
+import { mention, parseAddress, sameAddress } from '../protocol/text/addresses.ts';
 import { type Group, nameOf, namesOf, type Server, type WatchedMaster } from './group.ts';
 
 /** `flag`: the flag that names the master. Throws a TribError ("usage") unless one master is meant. */
@@ -14,12 +16,15 @@ export function findMasterNamed(
   const [first, ...others] = name === undefined ? masters : masters.filter((one) => one.name === name);
   if (first !== undefined && others.length === 0) return first;
   if (masters.length === 0)
-    throw new TribError('failed', `Sentinel ${nameOf({ address: seed })} watches no master.`);
+    throw new TribError('failed', say`Sentinel ${mention(nameOf({ address: seed }))} watches no master.`);
   if (name === undefined)
     throw new TribError('usage', `The Sentinels watch ${masters.length} masters: ${names}.`, {
       hint:
         flag === null
-          ? `Use the address of one instead: ${masters.map(({ master }) => nameOf(master)).join(', ')}.`
+          ? say`Use the address of one instead: ${joinText(
+              masters.map(({ master }) => mention(master)),
+              ', ',
+            )}.`
           : `Choose one with ${flag} NAME.`,
     });
   throw new TribError('usage', `The Sentinels watch no master named ${quotedInput(name)}.`, {
@@ -38,8 +43,8 @@ export function findReplica({ name, master, replicas }: WatchedMaster, word: str
   throw new TribError(
     'usage',
     sameAddress(master.address, address)
-      ? `${text} is the master of ${name}; name the replica to promote.`
-      : `${foreign(text)} is not a replica of ${name}.`,
-    { hint: replicas.length === 0 ? 'It has no replicas.' : `Its replicas: ${namesOf(replicas)}.` },
+      ? say`${mention(text)} is the master of ${name}; name the replica to promote.`
+      : say`${foreign(text)} is not a replica of ${name}.`,
+    { hint: replicas.length === 0 ? 'It has no replicas.' : say`Its replicas: ${namesOf(replicas)}.` },
   );
 }

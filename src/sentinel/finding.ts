@@ -1,7 +1,8 @@
 /** Defines a finding about a group of Sentinels, as data. health.ts collects them. Pure. */
 
-import type { Remedy, Text } from '../core/advice.ts';
+import type { Remedy } from '../core/advice.ts';
 import type { Severity } from '../core/severity.ts';
+import type { Text } from '../core/text.ts';
 import type { Address } from '../protocol/text/addresses.ts';
 import type { groupFindingKinds } from './finding-kinds.ts';
 import { nameOf, type WatchedMaster } from './group.ts';
@@ -14,7 +15,7 @@ export interface GroupFinding {
   /** Name of the master that it concerns, if it is one. */
   readonly master?: string;
   /** A sentence that names nodes by address. */
-  readonly message: string;
+  readonly message: Text;
   /** Addresses of the affected nodes: "host:port". */
   readonly nodes: readonly string[];
   readonly cure?: readonly Remedy[];
@@ -24,7 +25,7 @@ export function found(
   kind: GroupFindingKind,
   severity: Severity,
   watched: WatchedMaster | undefined,
-  message: string,
+  message: Text,
   nodes: readonly { readonly address: Address }[],
   cure?: Text,
 ): GroupFinding {

@@ -6,7 +6,8 @@
 import type { Pause } from '../cluster/model/topology.ts';
 import type { Users } from '../cluster/settings/acl-users.ts';
 import { minBy } from '../core/collections.ts';
-import { type Address, byAddress, formatAddress, sameAddress } from '../protocol/text/addresses.ts';
+import { joinText, type Text } from '../core/text.ts';
+import { type Address, byAddress, formatAddress, mention, sameAddress } from '../protocol/text/addresses.ts';
 import type { InfoFields } from '../protocol/text/info.ts';
 
 /** A Sentinel in the list of another one. */
@@ -139,8 +140,8 @@ export function nameOf({ address }: { readonly address: Address }): string {
   return formatAddress(address);
 }
 
-export function namesOf(nodes: readonly { readonly address: Address }[]): string {
-  return nodes.map(nameOf).join(', ');
+export function namesOf(nodes: readonly { readonly address: Address }[]): Text {
+  return joinText(nodes.map(mention), ', ');
 }
 
 export function serversOf({ master, replicas }: WatchedMaster): readonly Server[] {

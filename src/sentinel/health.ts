@@ -4,8 +4,11 @@
  * An error means that clients are not served, or that no replica could be promoted; a warning needs attention; a note
  * is for information.
  */
-import { advice, say } from '../core/advice.ts';
+
+import { advice } from '../core/advice.ts';
 import { severities } from '../core/severity.ts';
+import { say } from '../core/text.ts';
+import { mention } from '../protocol/text/addresses.ts';
 import { found, type GroupFinding, type GroupFindingKind } from './finding.ts';
 import { type Group, nameOf } from './group.ts';
 import { findSentinelProblems } from './sentinels.ts';
@@ -43,6 +46,6 @@ function watchesNothing({ seed, masters }: Group): GroupFinding[] {
   if (masters.length > 0) return [];
   const name = nameOf({ address: seed });
   const remedy = say`Name one: ${advice`trib call ${name} sentinel monitor mymaster HOST PORT 2`}.`;
-  const message = `Sentinel ${name} watches no master.`;
+  const message = say`Sentinel ${mention(name)} watches no master.`;
   return [found('no-master', 'error', undefined, message, [{ address: seed }], remedy)];
 }

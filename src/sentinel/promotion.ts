@@ -1,8 +1,9 @@
 /** Decides which replicas a failover on request may promote. Pure. */
 
-import { advice, asAlternative, orWithFlag, say, withFlag } from '../core/advice.ts';
+import { advice, asAlternative, orWithFlag, withFlag } from '../core/advice.ts';
 import { TribError } from '../core/errors.ts';
-import { formatAddress } from '../protocol/text/addresses.ts';
+import { say, sentences, type Text } from '../core/text.ts';
+import { formatAddress, mention } from '../protocol/text/addresses.ts';
 import { hasTrait } from '../protocol/text/releases.ts';
 import { versionFrom } from '../protocol/text/server-replies.ts';
 import { describeLack, divergedReplicas } from './copies.ts';
@@ -22,10 +23,10 @@ export function candidatesFor(
   if (leader !== undefined)
     throw new TribError('unsafe', `A failover of ${name} is in progress.`, {
       reason: 'cluster-unsettled',
-      hint: say`${nameOf(leader.sentinel)} ends it when all replicas follow the new master, or after its failover-timeout of ${leader.view.failoverTimeoutMs / 1000} s. See ${advice`trib check ${formatAddress(group.seed)}`}`,
+      hint: say`${mention(leader.sentinel)} ends it when all replicas follow the new master, or after its failover-timeout of ${leader.view.failoverTimeoutMs / 1000} s. See ${advice`trib check ${formatAddress(group.seed)}`}`,
     });
   if (master.view === undefined && !force)
-    throw new TribError('unsafe', `Master ${nameOf(master)} does not answer, so it cannot hand over.`, {
+    throw new TribError('unsafe', say`Master ${mention(master)} does not answer, so it cannot hand over.`, {
       reason: 'masters-unreachable',
       node: nameOf(master),
       hint: orWithFlag(
@@ -37,11 +38,11 @@ export function candidatesFor(
   if (chosen !== undefined && !candidates.includes(chosen))
     throw new TribError(
       'unsafe',
-      `The Sentinels would not promote ${describeUnfit(group, watched, [chosen])}.`,
+      say`The Sentinels would not promote ${describeUnfit(group, watched, [chosen])}.`,
     );
   if (candidates.length > 0) return candidates;
   const reasons = describeUnfit(group, watched, watched.replicas);
-  throw new TribError('unsafe', `No replica of ${name} can be promoted. ${reasons}`.trim());
+  throw new TribError('unsafe', sentences(`No replica of ${name} can be promoted.`, reasons));
 }
 
 /**
@@ -71,7 +72,7 @@ export function refuseHandover(group: Group, watched: WatchedMaster, contenders:
         ];
   throw new TribError(
     'unsafe',
-    `${namesOf(unlinked)} would be promoted, but is not connected to its master, so it cannot get the last writes.`,
+    say`${namesOf(unlinked)} would be promoted, but is not connected to its master, so it cannot get the last writes.`,
     {
       reason: 'replica-not-ready',
       unchanged: true,
@@ -88,7 +89,7 @@ function refuseUnpausable(master: Server): void {
   if (master.view === undefined || hasTrait(versionFrom(master.view), 'pauses-writes')) return;
   throw new TribError(
     'unsafe',
-    `${nameOf(master)} cannot pause its writes, which needs Redis 6.2, so those during the failover would be lost.`,
+    say`${mention(master)} cannot pause its writes, which needs Redis 6.2, so those during the failover would be lost.`,
     {
       reason: 'data-at-risk',
       unchanged: true,
@@ -106,13 +107,13 @@ export function judgeAge(
   watched: WatchedMaster,
   contenders: readonly Server[],
   isAllowed: boolean,
-): string | undefined {
+): Text | undefined {
   const message = describeLack(group, watched, contenders);
   if (message === undefined) return describeUnseen(watched);
   if (isAllowed) return message;
   const other =
     watched.master.view === undefined
-      ? `Start ${nameOf(watched.master)} with its data, or promote`
+      ? say`Start ${mention(watched.master)} with its data, or promote`
       : 'Promote';
   throw new TribError('unsafe', message, {
     reason: 'data-at-risk',
@@ -124,10 +125,10 @@ export function judgeAge(
   });
 }
 
-function describeUnseen({ master, replicas }: WatchedMaster): string | undefined {
+function describeUnseen({ master, replicas }: WatchedMaster): Text | undefined {
   const silent = replicas.filter(({ view }) => view === undefined);
   if (master.view !== undefined || silent.length === 0) return undefined;
-  return `${namesOf([master, ...silent])} do not answer, and may have newer writes. Copy their files before you start them.`;
+  return say`${namesOf([master, ...silent])} do not answer, and may have newer writes. Copy their files before you start them.`;
 }
 
 /** The priorities that make Sentinels prefer a replica: they promote the one with the lowest above 0. */

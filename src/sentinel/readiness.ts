@@ -1,7 +1,8 @@
 /** Reports what a group still lacks to be available, converged or fully replicated. Pure. */
 
 import { withoutFullStop } from '../core/sentence.ts';
-import { sameAddress } from '../protocol/text/addresses.ts';
+import { say, type Text } from '../core/text.ts';
+import { mention, sameAddress } from '../protocol/text/addresses.ts';
 import {
   type Group,
   nameOf,
@@ -38,8 +39,8 @@ export function groupGoalsOf({ masters }: Group): Map<string, number> {
 export type GroupCondition = 'ok' | 'converged' | 'replicas' | 'listed';
 
 /** Unmet conditions, a sentence each without a full stop; empty if the condition holds. */
-export function missingInGroup(condition: GroupCondition, group: Group, goals: GroupGoals): string[] {
-  if (group.masters.length === 0) return [`${nameOf({ address: group.seed })} watches no master`];
+export function missingInGroup(condition: GroupCondition, group: Group, goals: GroupGoals): Text[] {
+  if (group.masters.length === 0) return [say`${mention(nameOf({ address: group.seed }))} watches no master`];
   switch (condition) {
     case 'ok':
       return group.masters.flatMap((watched) => [
@@ -62,20 +63,20 @@ export function missingInGroup(condition: GroupCondition, group: Group, goals: G
 }
 
 /** A master that does not serve, and replicas that answer but are not in sync. */
-export function missingServers(watched: WatchedMaster): string[] {
+export function missingServers(watched: WatchedMaster): Text[] {
   const { name, master } = watched;
-  const own = `master ${name} (${nameOf(master)})`;
+  const own = say`master ${name} (${mention(master)})`;
   return [
-    ...(master.view === undefined ? [`${own} does not answer`] : []),
-    ...(master.view?.loading === true ? [`${own} is loading its data`] : []),
-    ...(master.view?.role === 'replica' ? [`${own} is still a replica`] : []),
+    ...(master.view === undefined ? [say`${own} does not answer`] : []),
+    ...(master.view?.loading === true ? [say`${own} is loading its data`] : []),
+    ...(master.view?.role === 'replica' ? [say`${own} is still a replica`] : []),
     ...watched.replicas
       .filter(({ view }) => view !== undefined)
       .flatMap((replica) => behind(replica, watched, undefined)),
   ];
 }
 
-function missingVotes(group: Group, { name }: WatchedMaster): string[] {
+function missingVotes(group: Group, { name }: WatchedMaster): Text[] {
   const watchers = watchersOf(group, name);
   const voters = votersOf(watchers);
   return watchers.length < majorityOf(voters)
@@ -84,49 +85,49 @@ function missingVotes(group: Group, { name }: WatchedMaster): string[] {
 }
 
 /** Sentinels that disagree or do not know each other. */
-function disagreeing(group: Group): string[] {
+function disagreeing(group: Group): Text[] {
   return findSentinelProblems(group)
     .filter(({ kind }) => kind === 'disagreement' || kind === 'unknown-sentinel')
     .map(({ message }) => withoutFullStop(message));
 }
 
-function silences({ sentinels, masters }: Group): string[] {
+function silences({ sentinels, masters }: Group): Text[] {
   return [...sentinels, ...masters.flatMap(serversOf)]
     .filter(({ view }) => view === undefined)
-    .map((node) => `${nameOf(node)} does not answer`);
+    .map((node) => say`${mention(node)} does not answer`);
 }
 
 /** Replicas that a Sentinel does not list yet. */
-function unlisted(group: Group): string[] {
+function unlisted(group: Group): Text[] {
   return group.masters.flatMap(({ name, replicas }) =>
     replicas.flatMap((replica) => {
       const unaware = watchersOf(group, name).filter(
         ({ view }) => !view.replicas.some(({ address }) => sameAddress(address, replica.address)),
       );
       const names = namesOf(sentinelsOf(unaware));
-      return unaware.length === 0 ? [] : [`replica ${nameOf(replica)} is not known to ${names}`];
+      return unaware.length === 0 ? [] : [say`replica ${mention(replica)} is not known to ${names}`];
     }),
   );
 }
 
 /** Servers that the Sentinels list as replicas, and that are not. */
-function strays(group: Group): string[] {
+function strays(group: Group): Text[] {
   return group.masters.flatMap((watched) =>
     watched.replicas
       .filter((replica) => replica.view !== undefined && !follows(replica, watched))
-      .map((replica) => `${nameOf(replica)} does not follow ${nameOf(watched.master)} yet`),
+      .map((replica) => say`${mention(replica)} does not follow ${mention(watched.master)} yet`),
   );
 }
 
-function behind(replica: Server, watched: WatchedMaster, goal: number | undefined): string[] {
+function behind(replica: Server, watched: WatchedMaster, goal: number | undefined): Text[] {
   const reason = whyBehind(replica, watched, goal);
-  return reason === undefined ? [] : [`replica ${nameOf(replica)} is not up to date: ${reason}`];
+  return reason === undefined ? [] : [say`replica ${mention(replica)} is not up to date: ${reason}`];
 }
 
-function whyBehind(replica: Server, watched: WatchedMaster, goal: number | undefined): string | undefined {
+function whyBehind(replica: Server, watched: WatchedMaster, goal: number | undefined): Text | undefined {
   const { view } = replica;
   if (view === undefined) return 'it does not answer';
-  if (!follows(replica, watched)) return `it does not follow ${nameOf(watched.master)} yet`;
+  if (!follows(replica, watched)) return say`it does not follow ${mention(watched.master)} yet`;
   if (view.syncing) return 'it is loading the data of its master';
   if (view.linkUp !== true) return 'it is not connected to its master yet';
   const { offset = 0 } = view;

@@ -2,10 +2,11 @@
  * Finds problems of the Sentinels: too few that answer, stale ones, and ones that disagree or do not know each other.
  * Pure.
  */
-import { advice, say, type Text } from '../core/advice.ts';
+import { advice, adviceKey } from '../core/advice.ts';
 import { groupBy } from '../core/collections.ts';
 import { counted } from '../core/counted.ts';
-import { formatAddress, isLoopback } from '../protocol/text/addresses.ts';
+import { joinText, say, type Text } from '../core/text.ts';
+import { formatAddress, isLoopback, mention } from '../protocol/text/addresses.ts';
 import { found, type GroupFinding } from './finding.ts';
 import {
   type Group,
@@ -80,15 +81,15 @@ function votes(watched: WatchedMaster, watchers: readonly Watcher[], group: Grou
 
 function disagreements(watched: WatchedMaster, watchers: readonly Watcher[]): GroupFinding[] {
   const { name, master } = watched;
-  const opinionOf = ({ address, configEpoch }: MasterView): string =>
-    `${formatAddress(address)} (epoch ${configEpoch})`;
-  const byOpinion = groupBy(watchers, ({ view }) => opinionOf(view));
+  const opinionOf = ({ address, configEpoch }: MasterView): Text =>
+    say`${mention(address)} (epoch ${configEpoch})`;
+  const byOpinion = groupBy(watchers, ({ view }) => adviceKey(opinionOf(view)));
   if (byOpinion.size < 2) return [];
-  const opinions = [...byOpinion].map(
-    ([opinion, its]) => `${opinion} according to ${namesOf(sentinelsOf(its))}`,
+  const opinions = [...byOpinion.values()].map(
+    (its) => say`${opinionOf(its[0].view)} according to ${namesOf(sentinelsOf(its))}`,
   );
-  const message = `Sentinels disagree about the master of ${name}: ${opinions.join('; ')}.`;
-  const remedy = `If it lasts longer than a few seconds, open the port of ${nameOf(master)} to all Sentinels: they exchange the epoch through it.`;
+  const message = say`Sentinels disagree about the master of ${name}: ${joinText(opinions, '; ')}.`;
+  const remedy = say`If it lasts longer than a few seconds, open the port of ${mention(master)} to all Sentinels: they exchange the epoch through it.`;
   return [found('disagreement', 'error', watched, message, sentinelsOf(watchers), remedy)];
 }
 
@@ -101,8 +102,8 @@ function strangers(watched: WatchedMaster, watchers: readonly Watcher[]): GroupF
     // Sentinels with the same ID ignore each other, which has its own finding.
     const unaware = others.filter((other) => other.sentinel.id !== sentinel.id);
     if (unaware.length === 0) return [];
-    const message = `Sentinel ${nameOf(sentinel)} is not known to ${namesOf(sentinelsOf(unaware))}.`;
-    const remedy = say`Open the port of ${nameOf(master)} to both: Sentinels find each other through the master. If it requires a password, each of them needs it: ${advice`redis-cli -h ${sentinel.address.host} -p ${sentinel.address.port} sentinel set ${name} auth-pass PASSWORD`}.`;
+    const message = say`Sentinel ${mention(nameOf(sentinel))} is not known to ${namesOf(sentinelsOf(unaware))}.`;
+    const remedy = say`Open the port of ${mention(master)} to both: Sentinels find each other through the master. If it requires a password, each of them needs it: ${advice`redis-cli -h ${sentinel.address.host} -p ${sentinel.address.port} sentinel set ${name} auth-pass PASSWORD`}.`;
     return [found('unknown-sentinel', 'error', watched, message, [sentinel], remedy)];
   });
 }
@@ -112,7 +113,7 @@ function sameIds({ sentinels }: Group): GroupFinding[] {
   return [...byId]
     .filter(([id, its]) => id !== '' && its.length > 1)
     .map(([, its]) => {
-      const message = `Sentinels ${namesOf(its)} have the same ID, so they ignore each other.`;
+      const message = say`Sentinels ${namesOf(its)} have the same ID, so they ignore each other.`;
       const remedy =
         'Stop all but one, delete the line "sentinel myid" from their configuration files, and start them again.';
       return found('same-id', 'error', undefined, message, its, remedy);
@@ -123,7 +124,7 @@ function inTilt({ sentinels }: Group): GroupFinding[] {
   return sentinels
     .filter(({ view }) => view?.tilt === true)
     .map((sentinel) => {
-      const message = `Sentinel ${nameOf(sentinel)} is in TILT mode: its clock jumped or it was blocked, so it takes no action.`;
+      const message = say`Sentinel ${mention(nameOf(sentinel))} is in TILT mode: its clock jumped or it was blocked, so it takes no action.`;
       const remedy =
         'It ends after 30 s without such a jump. If it returns, check the clock and the load of this host.';
       return found('tilt', 'warning', undefined, message, [sentinel], remedy);
@@ -138,7 +139,7 @@ function stale(watched: WatchedMaster, watchers: readonly Watcher[], group: Grou
     const isListed = listed.delete(sentinel.id);
     if (!isListed || watchers.some((other) => other.sentinel === sentinel)) return [];
     const reason = sentinel.view === undefined ? 'does not answer' : `no longer watches ${name}`;
-    const message = `Sentinel ${nameOf(sentinel)} ${reason}, but still counts as a voter for ${name}.`;
+    const message = say`Sentinel ${mention(nameOf(sentinel))} ${reason}, but still counts as a voter for ${name}.`;
     const remedy = say`${sentinel.view === undefined ? 'Start it again. ' : ''}${resetRemedy(group, name)}`;
     return [found('stale-sentinel', 'warning', watched, message, [sentinel], remedy)];
   });

@@ -4,10 +4,11 @@ import { writeObstaclesOf } from '../cluster/checks/refused-writes.ts';
 import { usualSyncSeconds } from '../cluster/checks/sync-failure.ts';
 import { tolerableLagBytes } from '../cluster/outages/copies.ts';
 import { redisCli } from '../cluster/remedies/remedy.ts';
-import { advice, describeRemedy, say, type Text } from '../core/advice.ts';
+import { advice, describeRemedy } from '../core/advice.ts';
 import { counted } from '../core/counted.ts';
 import { withoutFullStop } from '../core/sentence.ts';
-import { type Address, formatAddress, sameAddress } from '../protocol/text/addresses.ts';
+import { joinText, say, type Text } from '../core/text.ts';
+import { type Address, formatAddress, mention, sameAddress } from '../protocol/text/addresses.ts';
 import {
   bestCopy,
   contendersAmong,
@@ -75,10 +76,10 @@ function masterProblems(group: Group, watched: WatchedMaster): GroupFinding[] {
   const watchers = watchersOf(group, name);
   const ofMaster = watchers.filter(({ view }) => sameAddress(view.address, master.address));
   const suspecting = ofMaster.filter(({ view }) => isDown(view.flags));
-  const own = `Master ${name} (${nameOf(master)})`;
+  const own = say`Master ${name} (${mention(nameOf(master))})`;
   const wait = advice`trib wait ${formatAddress(group.seed)}`;
   if (master.view === undefined && !ofMaster.some(({ view }) => isMissed(view))) {
-    const message = `${own} cannot be reached from here (${reasonOf(master)}), although the Sentinels reach it. Clients get this address from them.`;
+    const message = say`${own} cannot be reached from here (${reasonOf(master)}), although the Sentinels reach it. Clients get this address from them.`;
     const remedy = say`If clients cannot reach it either, announce another address: set replica-announce-ip on each server, then name the master by it on each Sentinel: ${advice`sentinel remove ${name}`} and ${advice`sentinel monitor ${name} HOST PORT QUORUM`}.`;
     return [found('unreachable-address', 'error', watched, message, [master], remedy)];
   }
@@ -93,7 +94,7 @@ function masterProblems(group: Group, watched: WatchedMaster): GroupFinding[] {
         'master-down',
         'error',
         watched,
-        `${own} does not answer (${reasonOf(master)}).`,
+        say`${own} does not answer (${reasonOf(master)}).`,
         [master],
         remedy,
       ),
@@ -101,13 +102,13 @@ function masterProblems(group: Group, watched: WatchedMaster): GroupFinding[] {
   }
   if (master.view.role === 'replica') {
     const { master: other } = master.view;
-    const message = `${own} is a replica of ${other === undefined ? 'another server' : formatAddress(other)}.`;
+    const message = say`${own} is a replica of ${other === undefined ? 'another server' : formatAddress(other)}.`;
     const remedy = say`The Sentinels promote a replica if this lasts: ${wait}.`;
     return [found('wrong-role', 'error', watched, message, [master], remedy)];
   }
   if (suspecting.length === 0) return [];
   const by = namesOf(sentinelsOf(suspecting));
-  const message = `${own} answers, but is down according to ${by}.`;
+  const message = say`${own} answers, but is down according to ${by}.`;
   const remedy = say`Open its port to these Sentinels. If it requires a password, they need it: ${advice`trib call ${formatAddress(group.seed)} sentinel set ${name} auth-pass PASSWORD`}.`;
   return [found('reported-down', 'error', watched, message, [master], remedy)];
 }
@@ -117,8 +118,8 @@ function oldCopies(watched: WatchedMaster): GroupFinding[] {
   const { master, replicas } = watched;
   if (master.view !== undefined) return [];
   return replicas.filter(isOfUnknownAge).map((replica) => {
-    const message = `Replica ${nameOf(replica)} has not been connected to its master since it started, so its data may be of any age. Its promotion discards every write of ${nameOf(master)} that is not in the file that it has loaded.`;
-    const remedy = `Start ${nameOf(master)} with its data before a replica is promoted, or copy its files before you start it.`;
+    const message = say`Replica ${mention(nameOf(replica))} has not been connected to its master since it started, so its data may be of any age. Its promotion discards every write of ${mention(nameOf(master))} that is not in the file that it has loaded.`;
+    const remedy = say`Start ${mention(master)} with its data before a replica is promoted, or copy its files before you start it.`;
     return found('unknown-age', 'warning', watched, message, [replica], remedy);
   });
 }
@@ -142,10 +143,10 @@ export function divergence(
   { replica, isFuller }: Diverged,
 ): GroupFinding {
   const { name, master } = watched;
-  const counts = `Master ${name} (${nameOf(master)}) has ${counted(keysOf(master), 'key')}, and ${isFuller ? 'does' : 'may'} not continue the data of its replica ${nameOf(replica)}, which has ${keysOf(replica)}. The next synchronization overwrites those.`;
+  const counts = say`Master ${name} (${mention(nameOf(master))}) has ${counted(keysOf(master), 'key')}, and ${isFuller ? 'does' : 'may'} not continue the data of its replica ${mention(nameOf(replica))}, which has ${keysOf(replica)}. The next synchronization overwrites those.`;
   const nodes = [master, replica];
   if (!isFuller) {
-    const message = `${counts} Whether the master has lost writes is unknown.`;
+    const message = say`${counts} Whether the master has lost writes is unknown.`;
     return found('other-history', 'warning', watched, message, nodes, saveAdvice(replica));
   }
   const remedy = say`${saveAdvice(replica)} To continue with them, which discards what the master has written since: ${forceAdvice(group, watched, replica)}.`;
@@ -164,12 +165,12 @@ function betterCopies(group: Group, watched: WatchedMaster): GroupFinding[] {
       : undefined;
   if (lack === undefined) return [];
   const best = bestCopy(watched, contenders);
-  const keep = `Copy the files of ${nameOf(master)} before you start it.`;
+  const keep = say`Copy the files of ${mention(master)} before you start it.`;
   const remedy =
     best === undefined || contenders.includes(best)
       ? keep
       : say`${saveAdvice(best)} Then promote it: ${forceAdvice(group, watched, best)}. ${keep}`;
-  const message = `The Sentinels would promote a replica with old data: ${lack}`;
+  const message = say`The Sentinels would promote a replica with old data: ${lack}`;
   return [found('old-candidate', 'error', watched, message, contenders, remedy)];
 }
 
@@ -177,7 +178,7 @@ function refusedWrites(group: Group, watched: WatchedMaster): GroupFinding[] {
   const { name, master } = watched;
   return writeObstaclesOf(master, formatAddress(group.seed)).map(
     ({ severity, predicate, remedy: own, inGroup }) => {
-      const message = `Master ${name} (${nameOf(master)}) ${predicate}.`;
+      const message = say`Master ${name} (${mention(nameOf(master))}) ${predicate}.`;
       const remedy = describeRemedy(inGroup ?? own);
       return found('refuses-writes', severity, watched, message, [master], remedy);
     },
@@ -190,8 +191,11 @@ export function candidatesIn(group: Group, watched: WatchedMaster): Server[] {
 }
 
 /** "A: it does not answer; B: its replica-priority is 0", for replicas that are no candidates. */
-export function describeUnfit(group: Group, watched: WatchedMaster, replicas: readonly Server[]): string {
-  return replicas.map((one) => `${nameOf(one)}: ${whyNotPromoted(group, watched, one)}`).join('; ');
+export function describeUnfit(group: Group, watched: WatchedMaster, replicas: readonly Server[]): Text {
+  return joinText(
+    replicas.map((one) => say`${mention(one)}: ${whyNotPromoted(group, watched, one) ?? ''}`),
+    '; ',
+  );
 }
 
 /** Why the Sentinels would not promote a replica; undefined if they would. */
@@ -217,12 +221,12 @@ function candidateProblems(group: Group, watched: WatchedMaster): GroupFinding[]
   const { host, port } = master.address;
   if (replicas.length === 0) {
     const remedy = say`Make an empty server its replica: ${advice`redis-cli -h HOST -p PORT replicaof ${host} ${port}`}.`;
-    const message = `Master ${name} (${nameOf(master)}) has no replica that could take over.`;
+    const message = say`Master ${name} (${mention(nameOf(master))}) has no replica that could take over.`;
     return [found('master-without-replica', 'warning', watched, message, [master], remedy)];
   }
   if (candidatesIn(group, watched).length > 0) return [];
   const severity = master.view === undefined ? 'error' : 'warning';
-  const message = `No replica of ${name} can be promoted. ${describeUnfit(group, watched, replicas)}.`;
+  const message = say`No replica of ${name} can be promoted. ${describeUnfit(group, watched, replicas)}.`;
   const isByPriority = replicas.every(({ view }) => view?.priority === 0);
   const chosen = replicas.find((replica) => !isOfUnknownAge(replica));
   const remedy =
@@ -235,7 +239,7 @@ function candidateProblems(group: Group, watched: WatchedMaster): GroupFinding[]
 function replicaProblems(group: Group, watched: WatchedMaster, replica: Server): GroupFinding[] {
   const { name, master } = watched;
   const { view } = replica;
-  const own = `Replica ${nameOf(replica)}`;
+  const own = say`Replica ${mention(nameOf(replica))}`;
   if (view === undefined) {
     const isSuspected = watchersOf(group, name).some((watcher) =>
       watcher.view.replicas.some((one) => sameAddress(one.address, replica.address) && isMissed(one)),
@@ -244,11 +248,11 @@ function replicaProblems(group: Group, watched: WatchedMaster, replica: Server):
     const hasMissedFailover =
       watched.configEpoch > 0 && lastSeen(group.sentinels, replica.address) === undefined;
     if (isSuspected) {
-      const message = `${own} of ${name} does not answer (${reasonOf(replica)}).`;
+      const message = say`${own} of ${name} does not answer (${reasonOf(replica)}).`;
       const remedy = say`${hasMissedFailover ? 'It has not answered since the failover. If its files may have writes that the new master lacks, copy them: it overwrites them when it starts. ' : ''}Start it again. ${resetRemedy(group, name)}`;
       return [found('stale-replica', 'warning', watched, message, [replica], remedy)];
     }
-    const message = `${own} of ${name} cannot be reached from here (${reasonOf(replica)}), although the Sentinels reach it.`;
+    const message = say`${own} of ${name} cannot be reached from here (${reasonOf(replica)}), although the Sentinels reach it.`;
     const remedy = say`If clients cannot reach it either, announce another address: ${redisCli(replica, 'config', 'set', 'replica-announce-ip', 'ADDRESS')}.`;
     return [found('unreachable-address', 'warning', watched, message, [replica], remedy)];
   }
@@ -256,14 +260,14 @@ function replicaProblems(group: Group, watched: WatchedMaster, replica: Server):
     const instead =
       view.role === 'master'
         ? 'is a master'
-        : `follows ${view.master === undefined ? 'another master' : formatAddress(view.master)}`;
+        : say`follows ${view.master === undefined ? 'another master' : formatAddress(view.master)}`;
     // While the master is down, this may be its successor.
     const otherwise =
       master.view === undefined
         ? ''
         : say` If not, and its own keys are not needed: ${redisCli(replica, 'replicaof', master.address.host, String(master.address.port))}.`;
     const remedy = say`The Sentinels correct this after some seconds.${otherwise}`;
-    const message = `${nameOf(replica)} should be a replica of ${name} (${nameOf(master)}), but ${instead}.`;
+    const message = say`${mention(nameOf(replica))} should be a replica of ${name} (${mention(nameOf(master))}), but ${instead}.`;
     return [found('other-master', 'warning', watched, message, [replica], remedy)];
   }
   return [...linkProblems(group, watched, replica), ...priorityNote(watched, replica)];
@@ -273,17 +277,17 @@ function linkProblems(group: Group, watched: WatchedMaster, replica: Server): Gr
   const { master } = watched;
   const { view } = replica;
   if (view === undefined || master.view === undefined) return [];
-  const own = `Replica ${nameOf(replica)}`;
+  const own = say`Replica ${mention(nameOf(replica))}`;
   const wait = say`Wait for it: ${advice`trib wait ${formatAddress(group.seed)} --for replicas`}.`;
   const { linkDownSeconds = 0 } = view;
   if (view.syncing) {
-    const message = `${own} is loading the data of its master ${nameOf(master)}.`;
+    const message = say`${own} is loading the data of its master ${mention(nameOf(master))}.`;
     const severity = linkDownSeconds > usualSyncSeconds ? 'warning' : 'note';
     return [found('replica-without-link', severity, watched, message, [replica], wait)];
   }
   if (view.linkUp === false) {
     const since = linkDownSeconds > 0 ? ` for ${linkDownSeconds} s` : '';
-    const message = `${own} has not been connected to its master ${nameOf(master)}${since}.`;
+    const message = say`${own} has not been connected to its master ${mention(nameOf(master))}${since}.`;
     // Where trib can read the passwords, a wrong one is a finding of its own.
     const guess = view.settings === undefined ? '; often masterauth is missing or wrong' : '';
     const remedy = `See the log of the replica${guess}.`;
@@ -293,12 +297,12 @@ function linkProblems(group: Group, watched: WatchedMaster, replica: Server): Gr
   if (view.isStalled === true && lagBytes <= tolerableLagBytes) {
     const isPreferred = contendersAmong(candidatesIn(group, watched)).every((one) => one === replica);
     const risk = isPreferred ? ' If the master fails, the Sentinels may promote it without them.' : '';
-    const message = `${own} is connected to its master ${nameOf(master)}, but has not applied the last ${lagBytes} bytes of writes.${risk}`;
+    const message = say`${own} is connected to its master ${mention(nameOf(master))}, but has not applied the last ${lagBytes} bytes of writes.${risk}`;
     const remedy = say`See its log and its load. If it was paused by mistake: ${redisCli(replica, 'client', 'unpause')}.`;
     return [found('replica-behind', 'warning', watched, message, [replica], remedy)];
   }
   if (lagBytes <= tolerableLagBytes) return [];
-  const message = `${own} is ${(lagBytes / 1e6).toFixed(1)} MB behind its master ${nameOf(master)}.`;
+  const message = say`${own} is ${(lagBytes / 1e6).toFixed(1)} MB behind its master ${mention(nameOf(master))}.`;
   return [found('replica-behind', 'warning', watched, message, [replica], wait)];
 }
 
@@ -306,7 +310,7 @@ function linkProblems(group: Group, watched: WatchedMaster, replica: Server): Gr
 function priorityNote(watched: WatchedMaster, replica: Server): GroupFinding[] {
   const isOnly = watched.replicas.every(({ view }) => view?.priority === 0);
   if (replica.view?.priority !== 0 || isOnly) return [];
-  const message = `Replica ${nameOf(replica)} is never promoted: its replica-priority is 0.`;
+  const message = say`Replica ${mention(nameOf(replica))} is never promoted: its replica-priority is 0.`;
   const remedy = say`If that is not intended: ${redisCli(replica, 'config', 'set', 'replica-priority', '100')}.`;
   return [found('never-promoted', 'note', watched, message, [replica], remedy)];
 }

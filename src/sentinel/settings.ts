@@ -2,8 +2,9 @@
 
 import { describeValues, lacksPasswordOf } from '../cluster/checks/drift.ts';
 import { redisCli } from '../cluster/remedies/remedy.ts';
-import { advice, say } from '../core/advice.ts';
-import { formatAddress } from '../protocol/text/addresses.ts';
+import { advice } from '../core/advice.ts';
+import { say } from '../core/text.ts';
+import { formatAddress, mention } from '../protocol/text/addresses.ts';
 import { found, type GroupFinding } from './finding.ts';
 import {
   type Group,
@@ -38,7 +39,7 @@ function differing(group: Group, watched: WatchedMaster): GroupFinding[] {
       (its) => namesOf(sentinelsOf(its)),
     );
     if (values === undefined) return [];
-    const message = `The Sentinels of ${name} have different values of ${setting}: ${values}.`;
+    const message = say`The Sentinels of ${name} have different values of ${setting}: ${values}.`;
     const remedy = say`${advice`trib call ${formatAddress(group.seed)} sentinel set ${name} ${setting} VALUE`} sets it everywhere.`;
     return [found('configuration-drift', 'warning', watched, message, sentinelsOf(watchers), remedy)];
   });
@@ -52,7 +53,7 @@ function wrongPasswords(watched: WatchedMaster): GroupFinding[] {
     if (closed.length === 0) return [];
     const isNow = server.role === 'replica' && closed.includes(watched.master);
     const when = isNow ? '' : ' after a failover';
-    const message = `${nameOf(server)} cannot replicate from ${namesOf(closed)}${when}: its masterauth is not their password.`;
+    const message = say`${mention(nameOf(server))} cannot replicate from ${namesOf(closed)}${when}: its masterauth is not their password.`;
     const remedy = say`${redisCli(server, 'config', 'set', 'masterauth', 'PASSWORD')}, and the same in its configuration file.`;
     return [found('wrong-password', isNow ? 'error' : 'warning', watched, message, [server], remedy)];
   });

@@ -8,9 +8,11 @@ import { lineIn, type NodeView } from '../cluster/model/topology.ts';
 import { type StepContext, type StepOutcome, waitFor } from '../context/context.ts';
 import { filterAsync } from '../core/collections.ts';
 import { TribError } from '../core/errors.ts';
+import { say, type Text } from '../core/text.ts';
 import type { MoveContext } from '../move/context.ts';
-import { type NodeRef, nameOfRef } from '../plan/plan.ts';
+import type { NodeRef } from '../plan/plan.ts';
 import type { ActivateMasters, Activation } from '../plan/steps/activate-masters.ts';
+import { mention } from '../protocol/text/addresses.ts';
 import { isUnknownNode } from '../protocol/text/server-replies.ts';
 import { introduce } from '../routines/meets.ts';
 import { askNode, tryAskNodes } from '../survey/ask-node.ts';
@@ -104,7 +106,7 @@ async function untilHandedOver({ node, through }: Activation, context: MoveConte
   await untilSo(through, context, async (view, nudge) => {
     if (lineIn(view, through.id)?.slots.length === 0) return undefined;
     await nudge([node]);
-    return `it does not know yet that ${nameOfRef(node)} owns its slots`;
+    return say`it does not know yet that ${mention(node)} owns its slots`;
   });
 }
 
@@ -112,14 +114,14 @@ async function untilHandedOver({ node, through }: Activation, context: MoveConte
 async function untilSo(
   node: NodeRef,
   context: MoveContext,
-  whyNot: (view: NodeView, nudge: Nudge) => Promise<string | undefined>,
+  whyNot: (view: NodeView, nudge: Nudge) => Promise<Text | undefined>,
 ): Promise<void> {
   let nextNudgeMs = 0;
-  const giveUp = (reason: string) =>
-    new TribError('timeout', `The cluster was created, but ${nameOfRef(node)} is not ready: ${reason}.`);
+  const giveUp = (reason: Text) =>
+    new TribError('timeout', say`The cluster was created, but ${mention(node)} is not ready: ${reason}.`);
   await waitFor(context, giveUp, async ({ elapsedMs }) => {
     const views = await tryAskNodes(context.pool, [node]);
-    if (typeof views === 'string') return views;
+    if (!Array.isArray(views)) return views;
     const isNudged = elapsedMs >= nextNudgeMs;
     if (isNudged) nextNudgeMs = elapsedMs + nudgePauseMs;
     return whyNot(views[0] as NodeView, async (others) => {

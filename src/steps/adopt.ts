@@ -9,9 +9,10 @@
 import { isAlone } from '../cluster/model/node-state.ts';
 import { type StepContext, type StepOutcome, waitFor } from '../context/context.ts';
 import { TribError } from '../core/errors.ts';
+import { say } from '../core/text.ts';
 import type { Adopt } from '../plan/steps/adopt.ts';
-import { nameOfRef } from '../plan/steps/step-kind.ts';
 import { SlotSet } from '../protocol/slots/slot-set.ts';
+import { mention } from '../protocol/text/addresses.ts';
 import { ownLineOf } from '../protocol/text/nodes.ts';
 import { askNode } from '../survey/ask-node.ts';
 import { announceSlots } from './claims/announce.ts';
@@ -24,7 +25,7 @@ export async function adopt(step: Adopt, context: StepContext): Promise<StepOutc
   const view = await askNode(context.pool, node);
   const own = ownLineOf(view.lines);
   if (own?.id !== node.id)
-    throw new TribError('unsafe', `Another node answers at ${nameOfRef(node)} now.`, {
+    throw new TribError('unsafe', say`Another node answers at ${mention(node)} now.`, {
       reason: 'plan-outdated',
     });
   // Unlike CLUSTER RESET, this keeps the data of a replica.
@@ -43,7 +44,7 @@ async function untilEpochIsKnown({ node, members }: Adopt, context: StepContext)
   const views = await Promise.all(members.map((member) => askNode(context.pool, member)));
   const epoch = Math.max(0, ...views.map(({ currentEpoch }) => currentEpoch));
   const giveUp = () =>
-    new TribError('timeout', `${nameOfRef(node)} has not learned the current epoch of the cluster.`);
+    new TribError('timeout', say`${mention(node)} has not learned the current epoch of the cluster.`);
   await waitFor(context, giveUp, async () =>
     (await askNode(context.pool, node)).currentEpoch >= epoch ? undefined : epoch,
   );

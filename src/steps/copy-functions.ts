@@ -5,11 +5,12 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import type { StepContext, StepOutcome } from '../context/context.ts';
-import { advice, say } from '../core/advice.ts';
+import { advice } from '../core/advice.ts';
 import { TribError } from '../core/errors.ts';
+import { say } from '../core/text.ts';
 import { warning } from '../events/events.ts';
 import type { CopyFunctions, CopyLibraries } from '../plan/steps/copy-functions.ts';
-import { formatAddress } from '../protocol/text/addresses.ts';
+import { mention } from '../protocol/text/addresses.ts';
 import { serverOfPlan } from '../survey/addresses.ts';
 import { librariesOf, visibleLibrariesOf } from '../survey/libraries.ts';
 import { poolOfSource } from '../transfer/source.ts';
@@ -19,7 +20,7 @@ export async function copyFunctions(step: CopyFunctions, context: StepContext): 
   const target = context.pool.at(step.target);
   const wanted = await visibleLibrariesOf(source);
   if (wanted === undefined) {
-    const message = `${formatAddress(source.address)} refuses FUNCTION LIST, so no function libraries were copied. If the cluster has any, load them on ${formatAddress(target.address)}.`;
+    const message = say`${mention(source.address)} refuses FUNCTION LIST, so no function libraries were copied. If the cluster has any, load them on ${mention(target.address)}.`;
     context.emit(warning(message));
     return 'already';
   }
@@ -27,7 +28,7 @@ export async function copyFunctions(step: CopyFunctions, context: StepContext): 
   const present = await librariesOf(target);
   if (present.size > 0) {
     if (isDeepStrictEqual(present, wanted)) return 'already';
-    throw new TribError('unsafe', `${formatAddress(target.address)} already has other functions.`, {
+    throw new TribError('unsafe', say`${mention(target.address)} already has other functions.`, {
       hint: say`If they are not needed, run FUNCTION FLUSH on it, then ${advice`trib resume`}.`,
     });
   }

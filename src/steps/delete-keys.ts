@@ -3,11 +3,12 @@
 import type { StepContext, StepOutcome } from '../context/context.ts';
 import { allEnded } from '../core/all-ended.ts';
 import { counted } from '../core/counted.ts';
+import { say } from '../core/text.ts';
 import { unavoidable } from '../core/unavoidable.ts';
 import { keyProgress, warning } from '../events/events.ts';
 import { Conflict } from '../jobs/conflict.ts';
 import { type DeleteKeys, maxDeleted } from '../plan/steps/delete-keys.ts';
-import { formatAddress } from '../protocol/text/addresses.ts';
+import { mention } from '../protocol/text/addresses.ts';
 import type { DataSet } from '../transfer/live/data-set.ts';
 import { KeyScan } from '../transfer/live/key-scan.ts';
 import { openClusterOf } from '../transfer/live/open.ts';
@@ -68,7 +69,7 @@ class Deletion {
       if (!hasReplica || context.guards.of(shard).hasLiveReplica) continue;
       const message = unavoidable(
         'returning-keys',
-        `No replica of ${formatAddress(shard.address)} is known to have the deletions. If one takes over before it has caught up, the keys come back.`,
+        say`No replica of ${mention(shard.address)} is known to have the deletions. If one takes over before it has caught up, the keys come back.`,
       );
       context.emit(warning(message));
     }

@@ -3,8 +3,9 @@
 import { type Command, ifFailed, type Reply, ReplyError } from '../client/command.ts';
 import type { NodeClient } from '../client/node-client.ts';
 import type { Context } from '../context/context.ts';
+import { say } from '../core/text.ts';
 import { note } from '../events/events.ts';
-import { formatAddress } from '../protocol/text/addresses.ts';
+import { mention } from '../protocol/text/addresses.ts';
 
 export const killCommands: readonly Command[] = ['normal', 'pubsub'].map((type) => [
   'CLIENT',
@@ -28,6 +29,6 @@ export function noteConnectedClients(
   { emit }: Context,
 ): void {
   if (replies.length > 0 && !replies.some((reply) => reply instanceof ReplyError)) return;
-  const message = `${formatAddress(address)} did not accept CLIENT KILL, so applications may still be connected to it.`;
+  const message = say`${mention(address)} did not accept CLIENT KILL, so applications may still be connected to it.`;
   emit(note(message));
 }

@@ -9,13 +9,13 @@ import { type FileKind, fileKinds } from '../cluster/checks/data-files.ts';
 import { listNodes } from '../cluster/findings/finding.ts';
 import { redisCli } from '../cluster/remedies/remedy.ts';
 import { type StepContext, uninterruptible } from '../context/context.ts';
-import { say } from '../core/advice.ts';
 import { TribError } from '../core/errors.ts';
 import { withoutFullStop } from '../core/sentence.ts';
+import { say, type Text } from '../core/text.ts';
 import { unavoidable } from '../core/unavoidable.ts';
 import { DataWait, joinLimit } from '../data-wait/wait.ts';
 import { note, warning } from '../events/events.ts';
-import { formatAddress } from '../protocol/text/addresses.ts';
+import { mention } from '../protocol/text/addresses.ts';
 import type { InfoFields } from '../protocol/text/info.ts';
 import { askOtherOwners } from '../routines/file-owners.ts';
 import type { Owners } from '../survey/data-files.ts';
@@ -26,24 +26,24 @@ const savingFields = ['rdb_bgsave_in_progress', 'aof_rewrite_in_progress', 'aof_
 export async function stopSharedSnapshots(node: Peer, owners: Owners, context: StepContext): Promise<void> {
   const whose = whoseFile(owners, 'RDB file');
   if (whose === undefined || owners.files?.writes['RDB file'] !== true) return;
-  const name = formatAddress(node.address);
+  const name = mention(node.address);
   const setting = context.pool.at(node).callOrFail(['CONFIG', 'SET', 'save', ''], { repeatable: true });
   context.emit(
     warning(
       (await setting.catch(ifFailed(undefined))) === undefined
         ? say`trib could not turn off the snapshots of ${name}, whose RDB file ${whose}. Stop it before its next save empties that file: ${redisCli(node, 'shutdown', 'nosave')}`
-        : `trib has turned off the snapshots of ${name} until it restarts, because its RDB file ${whose}.`,
+        : say`trib has turned off the snapshots of ${name} until it restarts, because its RDB file ${whose}.`,
     ),
   );
 }
 
 /** A clause; undefined if the file is only the node's. */
-function whoseFile(owners: Owners, kind: FileKind): string | undefined {
+function whoseFile(owners: Owners, kind: FileKind): Text | undefined {
   const known = owners.known(kind).map(({ node }) => node);
-  if (known.length > 0) return `is also that of ${listNodes(known)}`;
+  if (known.length > 0) return say`is also that of ${listNodes(known)}`;
   const possible = owners.possible(kind);
   if (possible.length === 0) return undefined;
-  return `may also be that of ${listNodes(possible)}`;
+  return say`may also be that of ${listNodes(possible)}`;
 }
 
 /** Returns true, and says so, if the file must stay. */
@@ -52,7 +52,7 @@ function leavesFile(node: Peer, owners: Owners, kind: FileKind, { emit }: StepCo
   if (whose === undefined) return false;
   const { files } = owners;
   const isInUse = [files, ...owners.known(kind)].some((one) => one?.writes[kind] !== false);
-  const message = `The ${kind} of ${formatAddress(node.address)} was not emptied, because ${files?.paths[kind] ?? 'it'} ${whose}. Give the node an empty dir of its own before it starts again. If the nodes have separate volumes, --separate-volumes would empty the file.`;
+  const message = say`The ${kind} of ${mention(node.address)} was not emptied, because ${files?.paths[kind] ?? 'it'} ${whose}. Give the node an empty dir of its own before it starts again. If the nodes have separate volumes, --separate-volumes would empty the file.`;
   emit(isInUse ? warning(message) : note(message));
   return true;
 }
@@ -93,7 +93,7 @@ export async function emptyFiles(node: Peer, context: StepContext, asked?: Owner
     if (failure === undefined) continue;
     const message = unavoidable(
       'kept-file',
-      `The ${kind} of ${formatAddress(node.address)} may still have keys: ${withoutFullStop(failure.message)}. Delete that file before the node starts again.`,
+      say`The ${kind} of ${mention(node.address)} may still have keys: ${withoutFullStop(failure.text)}. Delete that file before the node starts again.`,
     );
     context.emit(warning(message));
   }

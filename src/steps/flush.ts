@@ -4,8 +4,9 @@ import type { RequestOptions } from '../client/node-client.ts';
 import type { NodeView } from '../cluster/model/topology.ts';
 import type { Context } from '../context/context.ts';
 import { TribError } from '../core/errors.ts';
+import { say } from '../core/text.ts';
 import { DataWait, stallLimit } from '../data-wait/wait.ts';
-import { nameOfRef } from '../plan/plan.ts';
+import { mention } from '../protocol/text/addresses.ts';
 import { allowanceFor } from '../protocol/text/data-work.ts';
 
 /** Gives the request an allowance by the size of the data, unless the node has died. `node`: a view with its memory. Throws a TribError. */
@@ -25,7 +26,7 @@ export async function withTimeToFlush<Result>(
   const giveUp = () =>
     new TribError(
       'timeout',
-      `${nameOfRef(node)} has not answered CLUSTER RESET, and accepts no connections.`,
+      say`${mention(node)} has not answered CLUSTER RESET, and accepts no connections.`,
     );
   return wait.during(send({ timeoutMs, blocks: true }), giveUp, async ({ elapsedMs }) => {
     if (elapsedMs > pool.options.replyTimeoutMs && !(await wait.isAlive(node))) throw giveUp();

@@ -6,15 +6,16 @@
 import { ifSilent } from '../client/command.ts';
 import { isFailing, isSettled } from '../cluster/model/merge.ts';
 import { type StepContext, type StepOutcome, stillWaiting, waitFor } from '../context/context.ts';
-import { advice, say } from '../core/advice.ts';
+import { advice } from '../core/advice.ts';
 import { TribError } from '../core/errors.ts';
+import { say, type Text } from '../core/text.ts';
 import { warning } from '../events/events.ts';
 import { Conflict } from '../jobs/conflict.ts';
 import type { MoveContext } from '../move/context.ts';
 import { type NodeRef, nameOfRef } from '../plan/plan.ts';
 import type { Forget } from '../plan/steps/forget.ts';
 import { stepsOf } from '../plan/steps/kinds.ts';
-import { formatAddress } from '../protocol/text/addresses.ts';
+import { formatAddress, mention } from '../protocol/text/addresses.ts';
 import type { NodeLine } from '../protocol/text/nodes.ts';
 import { ownLineOf } from '../protocol/text/nodes.ts';
 import { isOwnMaster, isUnknownNode } from '../protocol/text/server-replies.ts';
@@ -46,8 +47,8 @@ export async function forget(step: Forget, context: MoveContext): Promise<StepOu
   const deadIds = leavers.flatMap(({ id, onlyIfFailed }) => (onlyIfFailed ? id : []));
   const leaves = ({ id }: NodeRef): boolean => leavers.some((other) => other.id === id);
   const remaining = new Map(step.nodes.map((node) => [node.id, node]));
-  const giveUp = (reason: string) =>
-    new TribError('timeout', `${step.name} is still known to some nodes: ${reason}.`, {
+  const giveUp = (reason: Text) =>
+    new TribError('timeout', say`${mention(step.name)} is still known to some nodes: ${reason}.`, {
       hint: say`See ${advice`trib check`}. If the node has slots, move them away with trib drain or trib del-node --drain.`,
     });
   await waitFor(context, giveUp, async ({ renew, elapsedMs }) => {
@@ -76,8 +77,12 @@ export async function forget(step: Forget, context: MoveContext): Promise<StepOu
       outdatedNodeIn(step, knowing) ??
       (own && whyNotYet(own, answers));
     const knower = formatAddress(example.node.address);
-    const reason = obstacle ?? `${knower} still knows it`;
-    stillWaiting(context, obstacle ?? `${knower} still knows ${step.name}`, knowing.length);
+    const reason = obstacle ?? say`${mention(knower)} still knows it`;
+    stillWaiting(
+      context,
+      obstacle ?? say`${mention(knower)} still knows ${mention(step.name)}`,
+      knowing.length,
+    );
     if (obstacle !== undefined) return reason;
     // Once a master has forgotten the node, it cannot be elected, so there is no way back.
     if (!sent && own !== undefined && (await untilDispensable(own, step, context)) === 'done') {
@@ -91,7 +96,7 @@ export async function forget(step: Forget, context: MoveContext): Promise<StepOu
     return reason;
   });
   for (const node of [...unreachable].filter((one) => !leaves(one))) {
-    const message = `${nameOfRef(node)} is unreachable. When it returns, it may add ${step.name} to the cluster again; then run trib del-node again.`;
+    const message = say`${mention(node)} is unreachable. When it returns, it may add ${mention(step.name)} to the cluster again; then run trib del-node again.`;
     context.emit(warning(message));
   }
   return sent ? 'done' : 'already';
@@ -126,7 +131,7 @@ async function askLeaving(
 /** Throws a TribError if the node and all others agree that it has slots, or if a dead one has returned. */
 function refuseNeeded(step: Forget, knowing: readonly Answer[], own: Answer | undefined): void {
   if (step.onlyIfFailed && own?.lines !== undefined)
-    throw new Conflict(`${step.name} is running again, so it stays in the cluster.`, {
+    throw new Conflict(say`${mention(step.name)} is running again, so it stays in the cluster.`, {
       hint: say`See ${advice`trib check`}.`,
     });
   if (
@@ -141,9 +146,10 @@ function refuseNeeded(step: Forget, knowing: readonly Answer[], own: Answer | un
  * Why FORGET has to wait: the node still claims slots, or it is in a handshake with another. A MEET that arrives after
  * FORGET adds the node again, and moves of slots end with some (see move/releases/stale-claims.ts).
  */
-function whyNotYet({ node, lines = [] }: Answer, answers: readonly Answer[]): string | undefined {
+function whyNotYet({ node, lines = [] }: Answer, answers: readonly Answer[]): Text | undefined {
   const name = nameOfRef(node);
-  if (ownLineOf(lines)?.slots.length) return `${name} does not know yet that it has been replaced`;
+  if (ownLineOf(lines)?.slots.length)
+    return say`${mention(name)} does not know yet that it has been replaced`;
   return lines.every(isSettled) ? handshakeWith(name, answers) : inHandshake(name);
 }
 
@@ -158,9 +164,10 @@ async function untilDispensable(
   return outcome === 'done' ? outcome : untilCopyIsSpare(node, lines, context, context.received);
 }
 
-const inHandshake = (name: string): string => `${name} has a handshake in progress with another node`;
+const inHandshake = (name: string): Text =>
+  say`${mention(name)} has a handshake in progress with another node`;
 
-function handshakeWith(name: string, answers: readonly Answer[]): string | undefined {
+function handshakeWith(name: string, answers: readonly Answer[]): Text | undefined {
   const meeting = answers.flatMap(({ lines = [] }) => lines).filter((line) => !isSettled(line));
   return meeting.some(({ ip, port }) => formatAddress({ host: ip, port }) === name)
     ? inHandshake(name)
@@ -173,23 +180,25 @@ function leftBehindIn(
   knowing: readonly Answer[],
   elapsedMs: number,
   { plan }: StepContext,
-): string | undefined {
+): Text | undefined {
   const moved = stepsOf(plan.steps, 'replicate').filter(({ formerMasterId }) => formerMasterId === step.id);
   const left = knowing.find(
     ({ node, lines = [] }) =>
       ownLineOf(lines)?.masterId === step.id && moved.some((one) => one.node.id === node.id),
   );
   if (left === undefined) return undefined;
-  const reason = `${nameOfRef(left.node)} was down when it was to get another master, and still follows ${step.name}`;
+  const reason = say`${mention(left.node)} was down when it was to get another master, and still follows ${mention(step.name)}`;
   if (elapsedMs < followsWithinMs) return reason;
-  throw new TribError('timeout', `${reason}.`, { hint: 'It answers again, so the plan can continue now.' });
+  throw new TribError('timeout', say`${reason}.`, {
+    hint: 'It answers again, so the plan can continue now.',
+  });
 }
 
 /** A node with slots must not be forgotten; that it has given them up may not have propagated yet. */
-function outdatedNodeIn(step: Forget, knowing: readonly Answer[]): string | undefined {
+function outdatedNodeIn(step: Forget, knowing: readonly Answer[]): Text | undefined {
   if (step.superseded === true) return undefined;
   const outdated = knowing.find((answer) => listsSlots(answer, step));
-  return outdated && `${formatAddress(outdated.node.address)} still lists slots for it`;
+  return outdated && say`${mention(outdated.node.address)} still lists slots for it`;
 }
 
 function listsSlots({ lines = [] }: Answer, { id }: Forget): boolean {

@@ -14,9 +14,11 @@ import type { NodeView } from '../cluster/model/topology.ts';
 import { lineIn } from '../cluster/model/topology.ts';
 import type { StepContext, StepOutcome } from '../context/context.ts';
 import { TribError } from '../core/errors.ts';
+import { say } from '../core/text.ts';
 import { warning } from '../events/events.ts';
 import { type NodeRef, nameOfRef } from '../plan/plan.ts';
 import type { Join } from '../plan/steps/join.ts';
+import { mention } from '../protocol/text/addresses.ts';
 import { askNode, tryAskNodes } from '../survey/ask-node.ts';
 import { askNetwork } from '../survey/peer-address.ts';
 import { refuseFailed } from '../survey/presence.ts';
@@ -37,7 +39,7 @@ export async function join({ node, members }: Join, context: StepContext): Promi
   const outcome = await untilLinked(context, {
     async find() {
       const own = await tryAskNodes(context.pool, [node]);
-      if (typeof own === 'string') {
+      if (!Array.isArray(own)) {
         await refuseFailed(node, members, context.pool);
         return own;
       }
@@ -55,7 +57,7 @@ export async function join({ node, members }: Join, context: StepContext): Promi
         )
         .filter(({ why }) => why !== 'failing');
       const silent = present.find(({ view }) => view === undefined)?.member;
-      if (missing.length === 0 && silent !== undefined) return `${nameOfRef(silent)} does not answer`;
+      if (missing.length === 0 && silent !== undefined) return say`${mention(silent)} does not answer`;
       const nodes = [node, ...present.flatMap(({ member, view }) => (view === undefined ? [] : member))];
       return { missing, nodes, views: [...own, ...present.flatMap(({ view }) => view ?? [])] };
     },
@@ -69,9 +71,9 @@ export async function join({ node, members }: Join, context: StepContext): Promi
         context,
       );
     },
-    giveUp: ([reason]) =>
+    giveUp: ([reason = '']) =>
       displaced ??
-      new TribError('timeout', `${nameOfRef(node)} has not joined the cluster: ${reason}.`, {
+      new TribError('timeout', say`${mention(node)} has not joined the cluster: ${reason}.`, {
         hint: `${busPortHint} A removed node cannot rejoin for 60 s.`,
       }),
   });
@@ -89,14 +91,14 @@ async function warnOfOtherNetwork(
   const network = await askNetwork(pool.at(node));
   if (network === undefined || pinOf(network) === undefined) return;
   const views = await tryAskNodes(pool, [node, ...members]);
-  if (typeof views === 'string') return;
+  if (!Array.isArray(views)) return;
   const [own, ...others] = views as [NodeView, ...NodeView[]];
   const [fault] = members.flatMap(({ id }) => {
     const [seen, usual] = [lineIn(own, id)?.ip, knownIp(others, id)];
     return (seen && usual && otherNetworkFault({ name: nameOfRef(node), network }, seen, usual)) || [];
   });
   if (fault)
-    emit(warning(`Clients get different addresses from the new node: ${fault.cause}. ${fault.remedy}.`));
+    emit(warning(say`Clients get different addresses from the new node: ${fault.cause}. ${fault.remedy}.`));
 }
 
 async function askMember(member: NodeRef, { pool }: StepContext): Promise<Member> {

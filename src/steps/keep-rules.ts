@@ -2,9 +2,10 @@
 
 import { ReplyError } from '../client/command.ts';
 import type { StepContext } from '../context/context.ts';
-import { advice, say } from '../core/advice.ts';
+import { advice } from '../core/advice.ts';
 import { inChunks } from '../core/collections.ts';
 import { TribError } from '../core/errors.ts';
+import { say } from '../core/text.ts';
 import { note, warning } from '../events/events.ts';
 import type { KeepRules } from '../plan/steps/keep-rules.ts';
 import { type CompactionRule, crossesSlots, idOfRule } from '../protocol/modules/compaction.ts';

@@ -8,8 +8,9 @@ import { type Peer, peerOfLine } from '../client/peer.ts';
 import { whyBehind } from '../cluster/model/readiness.ts';
 import { lineIn, type NodeView } from '../cluster/model/topology.ts';
 import { reportingWait, type StepContext, type StepOutcome } from '../context/context.ts';
-import { advice, say } from '../core/advice.ts';
+import { advice } from '../core/advice.ts';
 import { TribError } from '../core/errors.ts';
+import { say, type Text } from '../core/text.ts';
 import { DataWait, joinLimit } from '../data-wait/wait.ts';
 import { workerOfPlan } from '../data-wait/workers.ts';
 import { warning } from '../events/events.ts';
@@ -17,9 +18,9 @@ import { operationTraits } from '../plan/operation-traits.ts';
 import { type NodeRef, nameOfRef } from '../plan/plan.ts';
 import { isOfOtherShard, nodesOfShard, shardsIn } from '../plan/shards.ts';
 import { stepsOf } from '../plan/steps/kinds.ts';
-import { formatAddress } from '../protocol/text/addresses.ts';
+import { mention } from '../protocol/text/addresses.ts';
 import { ownLineOf } from '../protocol/text/nodes.ts';
-import { askNode } from '../survey/ask-node.ts';
+import { askNode, isView } from '../survey/ask-node.ts';
 import { askFailedIds } from '../survey/presence.ts';
 
 const answering = { timeoutMs: 2000, waitMs: 0 };
@@ -30,7 +31,7 @@ interface Demand {
   /** It must have the data of its shard. */
   readonly needsCopy: boolean;
   /** Begins an error: "X stays in the cluster, because Y". */
-  readonly subject: string;
+  readonly subject: Text;
 }
 
 /** Waits until the nodes that replace the leaving one have the data. Throws a TribError. */
@@ -41,7 +42,7 @@ export async function untilReplaced(
 ): Promise<StepOutcome> {
   let outcome: StepOutcome = 'already';
   for (const node of replacementsOf(leaving, context.plan)) {
-    const subject = `${nameOfRef(leaving)} stays in the cluster, because its replacement ${nameOfRef(node)}`;
+    const subject = say`${mention(leaving)} stays in the cluster, because its replacement ${mention(node)}`;
     const { waited } = await untilInPlace(node, { askedNodes: members, needsCopy: true, subject }, context);
     if (waited === 'done') outcome = waited;
   }
@@ -65,7 +66,7 @@ function replacementsOf(leaving: NodeRef, plan: StepContext['plan']): NodeRef[] 
 export async function confirmNewMembers(context: StepContext): Promise<void> {
   const { operation, steps } = context.plan;
   const confirm = async (node: NodeRef, askedNodes: readonly NodeRef[]): Promise<void> => {
-    const subject = `${nameOfRef(node)} has joined the cluster, but`;
+    const subject = say`${mention(node)} has joined the cluster, but`;
     const { view } = await untilInPlace(node, { askedNodes, needsCopy: false, subject }, context);
     if (operation === 'add-node') warnIfMigrated(view, context);
   };
@@ -78,10 +79,10 @@ function warnIfMigrated(view: NodeView | undefined, { plan, pool, emit }: StepCo
   const [step] = stepsOf(plan.steps, 'replicate');
   const other = view && lineIn(view, ownLineOf(view.lines)?.masterId ?? '');
   if (step === undefined || other === undefined || !isOfOtherShard(other, step.master.id, plan)) return;
-  const [name, wanted] = [nameOfRef(step.node), nameOfRef(step.master)];
+  const [name, wanted] = [mention(step.node), mention(step.master)];
   emit(
     warning(
-      `${name} follows ${formatAddress(pool.addressOf(peerOfLine(other)))} instead of ${wanted}: the cluster moves spare replicas to masters that have none. To give ${wanted} one more, add another node.`,
+      say`${name} follows ${mention(pool.addressOf(peerOfLine(other)))} instead of ${wanted}: the cluster moves spare replicas to masters that have none. To give ${wanted} one more, add another node.`,
     ),
   );
 }
@@ -95,22 +96,22 @@ async function untilInPlace(
   const { pool, plan } = context;
   const others = askedNodes.filter(({ id }) => id !== node.id);
   const hint = say`See: ${advice`trib check ${nameOfRef(others[0] ?? node)}`}`;
-  const giveUp = (reason: string) =>
-    new TribError('timeout', `${subject} is not ready: ${reason}.`, { hint });
+  const giveUp = (reason: Text) =>
+    new TribError('timeout', say`${subject} is not ready: ${reason}.`, { hint });
   let master: Peer | undefined;
   const wait = new DataWait(context, joinLimit(context, 'advance'), () => [
     workerOfPlan(node, context, master),
   ]);
-  const report = reportingWait(context, `${nameOfRef(node)} is not ready yet`, wait);
+  const report = reportingWait(context, say`${mention(node)} is not ready yet`, wait);
   let view: NodeView | undefined;
   const waited = await wait.until(giveUp, async (attempt) => {
     const answer = await askNode(pool, node, answering).catch(reasonToWait);
-    view = typeof answer === 'string' ? undefined : answer;
+    view = !isView(answer) ? undefined : answer;
     master = masterIn(view) ?? master;
     const isMarked = (view === undefined || needsCopy) && (await askFailedIds(others, pool)).has(node.id);
     const fault = view ? lostRole(view, plan) : isMarked && !(await wait.isAlive(node)) && 'has failed since';
-    if (fault) throw new TribError('failed', `${subject} ${fault}.`, { hint });
-    const reason = typeof answer === 'string' ? answer : whyNotReady(answer, needsCopy, isMarked);
+    if (fault) throw new TribError('failed', say`${subject} ${fault}.`, { hint });
+    const reason = !isView(answer) ? answer : whyNotReady(answer, needsCopy, isMarked);
     if (reason === undefined) return undefined;
     report(reason, attempt);
     return reason;

@@ -3,11 +3,13 @@
 import { openSlotsOf } from '../cluster/slots/replica-slots.ts';
 import { type StepContext, type StepOutcome, waitFor } from '../context/context.ts';
 import { TribError } from '../core/errors.ts';
+import { say } from '../core/text.ts';
 import { setSlots, setStable } from '../move/protocol.ts';
 import { warnOfHiddenKeys } from '../move/recovery/hidden-keys.ts';
 import { sendAll } from '../move/slot-commands.ts';
-import { type CloseOnReplica, type CloseSlots, nameOfRef, type OpenSlots } from '../plan/plan.ts';
+import type { CloseOnReplica, CloseSlots, OpenSlots } from '../plan/plan.ts';
 import { SlotSet } from '../protocol/slots/slot-set.ts';
+import { mention } from '../protocol/text/addresses.ts';
 import type { OpenSlot } from '../protocol/text/nodes.ts';
 import { isMaster } from '../protocol/text/nodes.ts';
 import { fetchOwnNode } from '../survey/cluster-nodes.ts';
@@ -66,7 +68,7 @@ export async function closeOnReplica(
     return openSlotsOf(own).filter((slot) => wanted.has(slot) && !openOnMaster.has(slot));
   };
   const giveUp = () =>
-    new TribError('timeout', `Replica ${nameOfRef(replica)} still has open slots.`, {
+    new TribError('timeout', say`Replica ${mention(replica)} still has open slots.`, {
       hint: `Check whether it is connected to its master. If it is, restart the replica, or remove it with trib del-node and add it again.`,
     });
   // A replica misses the command while it waits for a full synchronization.

@@ -9,12 +9,13 @@ import { clientPortRemedy } from '../cluster/addresses/paths.ts';
 import { lacksPasswordOf } from '../cluster/checks/drift.ts';
 import { lineIn, type NodeView } from '../cluster/model/topology.ts';
 import { type StepContext, stillWaiting, waitFor } from '../context/context.ts';
-import { advice, say } from '../core/advice.ts';
+import { advice } from '../core/advice.ts';
 import { TribError } from '../core/errors.ts';
+import { say } from '../core/text.ts';
 import { warning } from '../events/events.ts';
 import { type NodeRef, nameOfRef } from '../plan/plan.ts';
 import { stepsOf } from '../plan/steps/kinds.ts';
-import { formatAddress } from '../protocol/text/addresses.ts';
+import { mention } from '../protocol/text/addresses.ts';
 import { askNode, tryAskNodes } from '../survey/ask-node.ts';
 import { fetchNodes } from '../survey/cluster-nodes.ts';
 import { presenceOf } from '../survey/presence.ts';
@@ -34,7 +35,7 @@ export async function untilMasterAnswers(
   const refusal = (code: 'failed' | 'timeout', reason: string) =>
     new TribError(
       code,
-      `${nameOfRef(node)} was not made a replica of ${nameOfRef(master)}, which ${reason}.`,
+      say`${mention(node)} was not made a replica of ${mention(master)}, which ${reason}.`,
       {
         hint: say`See: ${advice`trib check ${nameOfRef(node)}`}`,
       },
@@ -68,12 +69,12 @@ export async function untilMasterIsReached(
   const giveUp = ({ replication }: NodeView) =>
     new TribError(
       'timeout',
-      `${nameOfRef(node)} is a replica now, but has not reached its master at ${formatAddress(replication.source ?? master.address)} within ${limitMs / 1000} s.`,
+      say`${mention(node)} is a replica now, but has not reached its master at ${mention(replication.source ?? master.address)} within ${limitMs / 1000} s.`,
       { hint: `${clientPortRemedy}, and see the log of the replica. It keeps trying.` },
     );
   await waitFor({ ...context, joinTimeoutMs: limitMs }, giveUp, async ({ elapsedMs }) => {
     const views = await tryAskNodes(context.pool, [master, node, ...siblings]);
-    if (typeof views === 'string') return undefined;
+    if (!Array.isArray(views)) return undefined;
     const [ofMaster, own] = views as [NodeView, NodeView];
     const unlinked = views.filter(
       (view) => view.masterLinkUp === false && lineIn(view, view.id)?.masterId === master.id,
@@ -83,7 +84,7 @@ export async function untilMasterIsReached(
     if (elapsedMs < inquireAfterMs) return own;
     if (listedIp(own, master.id) === undefined || (await hasReached().catch(ifFailed(true))))
       return undefined;
-    stillWaiting(context, `${nameOfRef(node)} has not reached its master yet`);
+    stillWaiting(context, say`${mention(node)} has not reached its master yet`);
     return own;
   });
 }
@@ -104,7 +105,7 @@ function watchAttempts(node: NodeRef, master: NodeRef, { pool, emit }: StepConte
     if (!isRefused && !lacksPasswordOf({ view: own }, { view })) return false;
     emit(
       warning(
-        `${nameOfRef(node)} gets no data from ${nameOfRef(master)} yet, which refuses logins. Check masteruser and masterauth of the replica.`,
+        say`${mention(node)} gets no data from ${mention(master)} yet, which refuses logins. Check masteruser and masterauth of the replica.`,
       ),
     );
     return true;

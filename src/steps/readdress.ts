@@ -7,8 +7,9 @@ import { listedIp } from '../cluster/addresses/listed-addresses.ts';
 import { lineIn } from '../cluster/model/topology.ts';
 import { type StepContext, type StepOutcome, stillWaiting, waitFor } from '../context/context.ts';
 import { TribError } from '../core/errors.ts';
-import { nameOfRef } from '../plan/plan.ts';
+import { say, type Text } from '../core/text.ts';
 import type { Readdress } from '../plan/steps/readdress.ts';
+import { mention } from '../protocol/text/addresses.ts';
 import { sendMeets } from '../routines/meets.ts';
 import { tryAskNodes } from '../survey/ask-node.ts';
 import { askNetwork } from '../survey/peer-address.ts';
@@ -25,14 +26,14 @@ export async function readdress(
   // An address for clients spreads by itself, and a MEET would move the bus to it.
   const clientIps = (await askNetwork(context.pool.at(node)))?.clientIps ?? [];
   let metMs = Number.NEGATIVE_INFINITY;
-  const giveUp = (reason: string): TribError =>
-    new TribError('timeout', `${nameOfRef(node)} does not keep the address ${ip}: ${reason}.`, {
+  const giveUp = (reason: Text): TribError =>
+    new TribError('timeout', say`${mention(node)} does not keep the address ${ip}: ${reason}.`, {
       hint: 'Its host connects from another address, or is behind NAT. Set cluster-announce-ip on it.',
     });
   const limited = { ...context, joinTimeoutMs: Math.min(context.joinTimeoutMs, limitMs) };
   return waitFor(limited, giveUp, async ({ elapsedMs }) => {
     const views = await tryAskNodes(context.pool, [node, ...members]);
-    if (typeof views === 'string') return views;
+    if (!Array.isArray(views)) return views;
     const strays = views.filter((view) => ![ip, ...clientIps].includes(listedIp(view, node.id) ?? ''));
     const [stray] = strays;
     if (stray === undefined) return elapsedMs - metMs < holdMs ? 'it keeps changing' : undefined;
@@ -45,6 +46,6 @@ export async function readdress(
         context,
       );
     }
-    return stillWaiting(context, `${nameOfRef(stray)} lists another address`, strays.length);
+    return stillWaiting(context, say`${mention(stray)} lists another address`, strays.length);
   });
 }

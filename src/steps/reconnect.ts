@@ -17,6 +17,7 @@ import { joinLimits, type StepContext, type StepOutcome } from '../context/conte
 import { groupBy } from '../core/collections.ts';
 import { TribError } from '../core/errors.ts';
 import { poll } from '../core/poll.ts';
+import { say, type Text } from '../core/text.ts';
 import type { Reconnect } from '../plan/steps/reconnect.ts';
 import type { NodeRef } from '../plan/steps/step-kind.ts';
 import { isMaster, ownLineOf } from '../protocol/text/nodes.ts';
@@ -39,8 +40,8 @@ const banShowsWithinMs = 3000;
 export async function reconnect({ nodes, forgotten }: Reconnect, context: StepContext): Promise<StepOutcome> {
   const views = (await poll(() => tryAskNodes(context.pool, nodes), {
     ...joinLimits(context),
-    until: (answer) => typeof answer !== 'string',
-    giveUp: (reason) => new TribError('timeout', `Some nodes do not answer: ${reason as string}.`),
+    until: (answer) => Array.isArray(answer),
+    giveUp: (reason) => new TribError('timeout', say`Some nodes do not answer: ${reason as Text}.`),
   })) as readonly NodeView[];
   if (context.options.allowDataLoss !== true) refuseConcurrentRuns(views);
   const mayBeBanned =
@@ -70,7 +71,7 @@ export function refuseConcurrentRuns([first, ...others]: readonly NodeView[]): v
  */
 async function pointReplicasAnew(nodes: readonly NodeRef[], { pool }: StepContext): Promise<void> {
   const views = await tryAskNodes(pool, nodes);
-  if (typeof views === 'string') return;
+  if (!Array.isArray(views)) return;
   for (const view of views) {
     const master = views.find(({ id }) => id === ownLineOf(view.lines)?.masterId);
     if (master === undefined || master.masterLinkUp !== undefined) continue;
@@ -105,7 +106,7 @@ async function connectAll(
   return untilLinked(context, {
     async find(elapsedMs) {
       const views = await tryAskNodes(context.pool, nodes);
-      if (typeof views === 'string') return views;
+      if (!Array.isArray(views)) return views;
       const missing = missingAmong(views, nodes);
       if (missing.length > 0) apartMs = elapsedMs;
       return missing.length > 0 || elapsedMs - apartMs >= holdMs
@@ -125,7 +126,7 @@ async function connectAll(
       );
     },
     giveUp: ([reason]) =>
-      new TribError('timeout', `The nodes have not reconnected: ${reason as string}.`, {
+      new TribError('timeout', say`The nodes have not reconnected: ${reason as Text}.`, {
         hint: 'Use addresses at which the nodes reach each other, including their bus ports (usually the port + 10000). A failed master is accepted again after twice the node timeout; then run trib fix again.',
       }),
   });

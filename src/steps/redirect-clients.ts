@@ -8,10 +8,12 @@ import { counted } from '../core/counted.ts';
 import { Interrupted } from '../core/errors.ts';
 import { poll } from '../core/poll.ts';
 import { shortList } from '../core/short-list.ts';
+import { say, type Text } from '../core/text.ts';
 import { note, warning } from '../events/events.ts';
 import type { MoveContext } from '../move/context.ts';
-import { defaultRedirectTimeMs, type NodeRef, nameOfRef, type Step } from '../plan/plan.ts';
+import { defaultRedirectTimeMs, type NodeRef, type Step } from '../plan/plan.ts';
 import { kindOf, stepsOf } from '../plan/steps/kinds.ts';
+import { mention } from '../protocol/text/addresses.ts';
 import { RemainingClients } from './remaining-clients.ts';
 
 const pauseMs = 250;
@@ -50,44 +52,44 @@ async function untilUnused(nodes: readonly NodeRef[], context: StepContext): Pro
   };
   const onWait = (): void => {
     const used = watched.filter(({ isInUse }) => isInUse);
-    const names = used.map(({ node }) => nameOfRef(node));
-    if (names.length === 0) return;
+    const names = used.map(({ node }) => mention(node));
+    if (names[0] === undefined) return;
     if (!isAnnounced) emit(note(announcement(names, timeoutMs)));
     isAnnounced = true;
     const clients = used.reduce((sum, { unawareCount }) => sum + Math.max(1, unawareCount), 0);
-    stillWaiting(context, `${names[0]} redirects its clients`, clients);
+    stillWaiting(context, say`${names[0]} redirects its clients`, clients);
   };
   const areUnused = await poll(look, { clock, signal, pauseMs, timeoutMs, onWait });
   if (!areUnused && signal.aborted) throw new Interrupted();
   for (const one of watched) report(one, context);
 }
 
-function announcement(names: readonly string[], timeoutMs: number): string {
+function announcement(names: readonly Text[], timeoutMs: number): Text {
   const limit = `for up to ${timeoutMs / 1000} s (--redirect-time)`;
   return names.length === 1
-    ? `${names[0]} redirects its clients ${limit} before it leaves.`
-    : `${shortList(names)} redirect their clients ${limit} before they leave.`;
+    ? say`${shortList(names)} redirects its clients ${limit} before it leaves.`
+    : say`${shortList(names)} redirect their clients ${limit} before they leave.`;
 }
 
 function report(
   { node, hasSubscribers, isRedirecting, unawareCount }: RemainingClients,
   { emit }: StepContext,
 ): void {
-  const name = nameOfRef(node);
+  const name = mention(node);
   if (hasSubscribers)
     emit(
       warning(
-        `${name} has subscribers, which no node redirects. Those that connect to it again, as node-redis does, get no more messages: restart them.`,
+        say`${name} has subscribers, which no node redirects. Those that connect to it again, as node-redis does, get no more messages: restart them.`,
       ),
     );
   const remedy =
     'Stop that server as soon as it has left: while it runs, a client that has not reloaded its slot map gets CLUSTERDOWN from it.';
   if (isRedirecting)
-    emit(warning(`${name} still redirects commands at the end of --redirect-time. ${remedy}`));
+    emit(warning(say`${name} still redirects commands at the end of --redirect-time. ${remedy}`));
   else if (unawareCount > 0)
     emit(
       note(
-        `${name} still has ${counted(unawareCount, 'client')} for which trib has seen no redirection. ${remedy}`,
+        say`${name} still has ${counted(unawareCount, 'client')} for which trib has seen no redirection. ${remedy}`,
       ),
     );
 }

@@ -4,15 +4,16 @@ import { asFailure, ifFailed } from '../client/command.ts';
 import { type Peer, peerOfLine } from '../client/peer.ts';
 import { lineIn } from '../cluster/model/topology.ts';
 import type { StepContext, StepOutcome } from '../context/context.ts';
-import { advice, orWithFlag, say } from '../core/advice.ts';
+import { advice, orWithFlag } from '../core/advice.ts';
 import { Interrupted, TribError } from '../core/errors.ts';
 import { withoutFullStop } from '../core/sentence.ts';
+import { joinText, say, type Text } from '../core/text.ts';
 import { DataWait, joinLimit } from '../data-wait/wait.ts';
 import { workerOfPlan } from '../data-wait/workers.ts';
 import { warning } from '../events/events.ts';
 import { type NodeRef, nameOfRef } from '../plan/plan.ts';
 import type { ReplicaFailover } from '../plan/steps/replica-failover.ts';
-import { formatAddress } from '../protocol/text/addresses.ts';
+import { mention } from '../protocol/text/addresses.ts';
 import { infoNumber, parseInfo } from '../protocol/text/info.ts';
 import type { NodeLine } from '../protocol/text/nodes.ts';
 import { hasBug } from '../protocol/text/releases.ts';
@@ -47,7 +48,7 @@ export async function replicaFailover(
   const names = (await lackingData(late, context)).map(nameOfRef);
   if (names.length > 0)
     throw wait.explain(
-      new TribError('timeout', `The copy for ${names.join(', ')} does not advance.`, {
+      new TribError('timeout', say`The copy for ${joinText(names.map(mention), ', ')} does not advance.`, {
         hint: orWithFlag(
           say`See the logs of the replica and its master. If the copy is only slow, raise --join-timeout. If the master may be down, see ${advice`trib check`} first.`,
           '--join-timeout',
@@ -126,7 +127,7 @@ async function untilSynchronised(node: NodeRef, copies: Copies, context: StepCon
     .catch((error: unknown) => asFailure(error).message);
   if (reason === undefined) return true;
   if (context.signal.aborted) throw new Interrupted();
-  context.emit(warning(`${withoutFullStop(reason)}. Do not stop its master until it does.`));
+  context.emit(warning(say`${withoutFullStop(reason)}. Do not stop its master until it does.`));
   return false;
 }
 
@@ -135,12 +136,12 @@ async function whyUnsynchronised(
   elapsedMs: number,
   { wait, masters }: Copies,
   context: StepContext,
-): Promise<string | undefined> {
-  const lacking = `${formatAddress(node.address)} does not have the data of its master`;
+): Promise<Text | undefined> {
+  const lacking = say`${mention(node.address)} does not have the data of its master`;
   if (await isAbsent(node, context, { waitMs: 0 }))
     return (await wait.isAlive(node)) ? wait.show(lacking) : undefined;
   const views = await tryAskNodes(context.pool, [node]);
-  if (typeof views === 'string') return wait.show(views);
+  if (!Array.isArray(views)) return wait.show(views);
   const [view] = views;
   const own = view?.lines.find(({ id }) => id === view.id);
   if (view === undefined || own?.masterId === undefined) return undefined;
@@ -159,7 +160,7 @@ async function whyUnsynchronised(
     return hasDecided || elapsedMs > followsWithinMs ? undefined : lacking;
   }
   if (view.masterLinkUp === true) return undefined;
-  wait.show(`${lacking} yet`);
+  wait.show(say`${lacking} yet`);
   return lacking;
 }
 

@@ -3,14 +3,16 @@
 import { ReplyError, refusal } from '../client/command.ts';
 import { lineIn, type NodeView } from '../cluster/model/topology.ts';
 import { type StepOutcome, waitFor } from '../context/context.ts';
-import { advice, say } from '../core/advice.ts';
+import { advice } from '../core/advice.ts';
 import { TribError } from '../core/errors.ts';
+import { say } from '../core/text.ts';
 import { untilTrimmed } from '../move/atomic/tasks.ts';
 import type { MoveContext } from '../move/context.ts';
 import { operationTraits } from '../plan/operation-traits.ts';
 import { nameOfRef, type Replicate } from '../plan/plan.ts';
 import { stepsOf } from '../plan/steps/kinds.ts';
 import { substitutesOf } from '../plan/steps/replicate.ts';
+import { mention } from '../protocol/text/addresses.ts';
 import { isUnknownNode } from '../protocol/text/server-replies.ts';
 import { saveConfig } from '../routines/save-config.ts';
 import { askNode } from '../survey/ask-node.ts';
@@ -67,7 +69,7 @@ function refuseWithoutSubstitute(step: Replicate, view: NodeView, { plan }: Move
   if (elected === undefined) return;
   throw new TribError(
     'unsafe',
-    `${nameOfRef(step.node)} stays in its shard, because ${nameOfRef(elected.node)}, which was to take its place, has been elected master.`,
+    say`${mention(step.node)} stays in its shard, because ${mention(elected.node)}, which was to take its place, has been elected master.`,
     {
       hint:
         plan.operation === 'replicate'

@@ -8,6 +8,7 @@ import type { NodeView } from '../cluster/model/topology.ts';
 import type { StepOutcome } from '../context/context.ts';
 import { counted } from '../core/counted.ts';
 import { TribError } from '../core/errors.ts';
+import { say } from '../core/text.ts';
 import { warning } from '../events/events.ts';
 import { untilTrimmed } from '../move/atomic/tasks.ts';
 import type { MoveContext } from '../move/context.ts';
@@ -15,7 +16,7 @@ import type { NodeRef } from '../plan/plan.ts';
 import { stepsOf } from '../plan/steps/kinds.ts';
 import { type Reset, resetModeOf } from '../plan/steps/reset.ts';
 import { idsOf } from '../plan/steps/step-kind.ts';
-import { formatAddress } from '../protocol/text/addresses.ts';
+import { mention } from '../protocol/text/addresses.ts';
 import { infoCalls } from '../protocol/text/info.ts';
 import { askOtherOwners } from '../routines/file-owners.ts';
 import { askNode, findNodeAt } from '../survey/ask-node.ts';
@@ -26,7 +27,7 @@ import { withTimeToFlush } from './flush.ts';
 import { untilCopyIsSpare } from './spare-copy.ts';
 
 export async function reset({ node }: Reset, context: MoveContext): Promise<StepOutcome> {
-  const name = formatAddress(node.address);
+  const name = mention(node.address);
   const view = await viewOf(node, context);
   if (view === undefined) {
     const other = await displacementOf(node, context);
@@ -34,15 +35,15 @@ export async function reset({ node }: Reset, context: MoveContext): Promise<Step
     if (renamed !== undefined) return finishEarlierReset(renamed, context);
     const message =
       other === undefined
-        ? `${name} does not answer, so it was not reset and still has the cluster's configuration. Delete its nodes.conf and its data before you start it again, or clients may write to its old slots. If it returns by itself, run CLUSTER RESET HARD on it. If it returns as a master with keys, it needs FLUSHALL first, which deletes them.`
-        : `${other.message} It was not reset.`;
+        ? say`${name} does not answer, so it was not reset and still has the cluster's configuration. Delete its nodes.conf and its data before you start it again, or clients may write to its old slots. If it returns by itself, run CLUSTER RESET HARD on it. If it returns as a master with keys, it needs FLUSHALL first, which deletes them.`
+        : say`${other.text} It was not reset.`;
     context.emit(warning(message));
     return 'already';
   }
   // A hard reset has given it another ID.
   if (view.id !== node.id || isDetached(view)) return finishEarlierReset(view, context);
   if (!knowsFormerMembers(view, context.plan)) {
-    context.emit(warning(`${name} was not reset, because it belongs to another cluster now.`));
+    context.emit(warning(say`${name} was not reset, because it belongs to another cluster now.`));
     return 'already';
   }
   const own = view.lines.find(({ id }) => id === node.id);
@@ -50,7 +51,7 @@ export async function reset({ node }: Reset, context: MoveContext): Promise<Step
   if (keys > 0) {
     throw new TribError(
       'unsafe',
-      `${name} left the cluster but was not reset, because it is a master with ${counted(keys, 'key')}.`,
+      say`${name} left the cluster but was not reset, because it is a master with ${counted(keys, 'key')}.`,
       {
         hint: 'If the keys are not needed, run FLUSHALL, then CLUSTER RESET HARD on that node.',
       },

@@ -10,10 +10,11 @@ import { type Command, ifFailed, ReplyError } from '../client/command.ts';
 import type { NodeClient } from '../client/node-client.ts';
 import { oldCopiesInDoubt, thoseInDoubt } from '../cluster/slots/old-copies.ts';
 import type { StepContext, StepOutcome } from '../context/context.ts';
-import { advice, say } from '../core/advice.ts';
+import { advice } from '../core/advice.ts';
 import { delay } from '../core/clock.ts';
 import { sumOf } from '../core/collections.ts';
 import { TribError } from '../core/errors.ts';
+import { say } from '../core/text.ts';
 import { replicateSlots } from '../move/actions.ts';
 import type { MoveContext } from '../move/context.ts';
 import { EndChanged, type RunningEnds, refuseRestarted } from '../move/ends.ts';
@@ -30,8 +31,8 @@ import { reviewTargets } from '../move/recovery/review.ts';
 import { refuseAny, sendAll, sendInOrder } from '../move/slot-commands.ts';
 import type { NodeRef, Shard } from '../plan/plan.ts';
 import type { RollBack } from '../plan/steps/roll-back.ts';
-import { nameOfRef } from '../plan/steps/step-kind.ts';
 import { rangesOf, SlotSet } from '../protocol/slots/slot-set.ts';
+import { mention } from '../protocol/text/addresses.ts';
 import { readingOf } from '../protocol/text/history.ts';
 import { hasAppendOnlyFile, type InfoFields } from '../protocol/text/info.ts';
 import type { NodeLine } from '../protocol/text/nodes.ts';
@@ -63,7 +64,7 @@ export async function rollBack(step: RollBack, context: MoveContext): Promise<St
   ]);
   const ofHolder = ownLineOf(lines);
   if (!isMaster(ofHolder) || !isMaster(ofOwner)) {
-    throw new TribError('unsafe', `${nameOfRef(step.source)} or ${nameOfRef(step.target)} has failed over.`, {
+    throw new TribError('unsafe', say`${mention(step.source)} or ${mention(step.target)} has failed over.`, {
       hint: say`Run ${advice`trib fix --roll-back`} again.`,
     });
   }
@@ -141,7 +142,7 @@ async function protect(
   const { runId } = readingOf(info);
   failovers.protect(shard, runId, new SlotSet(slots));
   if (await failovers.demotes(shard.master, runId))
-    throw new EndChanged(`${nameOfRef(shard.master)} has failed over.`);
+    throw new EndChanged(say`${mention(shard.master)} has failed over.`);
 }
 
 async function beginLog(

@@ -2,11 +2,13 @@
  * Sets the node timeout of one node, both at runtime and in its configuration file, if it has one. A failed node is
  * reported and does not prevent the change on others. Source: redis-cli.c clusterManagerCommandSetTimeout.
  */
+
 import { asFailure } from '../client/command.ts';
 import type { StepContext } from '../context/context.ts';
+import { say } from '../core/text.ts';
 import { warning } from '../events/events.ts';
 import type { SetNodeTimeout } from '../plan/steps/set-node-timeout.ts';
-import { formatAddress } from '../protocol/text/addresses.ts';
+import { mention } from '../protocol/text/addresses.ts';
 import { whyNoRewrite } from '../protocol/text/server-bugs.ts';
 import { untilAppendOnlyFile } from '../routines/append-only-file.ts';
 import { rewriteConfig } from '../routines/rewrite-config.ts';
@@ -28,7 +30,7 @@ export async function setNodeTimeout(
     await client.callOrFail(set, { repeatable: true });
     if (harm !== undefined) {
       report(true, 'OK until the next restart');
-      emit(warning(`${formatAddress(node.address)} loses the new timeout at the next restart: ${harm}.`));
+      emit(warning(say`${mention(node.address)} loses the new timeout at the next restart: ${harm}.`));
       return 'done';
     }
     report(true, (await rewriteConfig(client, () => untilAppendOnlyFile(client, context))) ? 'OK' : notSaved);

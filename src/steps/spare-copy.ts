@@ -8,14 +8,15 @@ import { peerOfLine } from '../client/peer.ts';
 import { isUp } from '../cluster/model/node-state.ts';
 import { nodeById, type Topology } from '../cluster/model/topology.ts';
 import { reportingWait, type StepOutcome, waitFor, watchElection } from '../context/context.ts';
-import { advice, say } from '../core/advice.ts';
+import { advice } from '../core/advice.ts';
 import { TribError } from '../core/errors.ts';
+import { say, type Text } from '../core/text.ts';
 import type { MoveContext } from '../move/context.ts';
 import { reviewMaster } from '../move/recovery/review.ts';
 import { operationTraits } from '../plan/operation-traits.ts';
 import { type NodeRef, nameOfRef } from '../plan/plan.ts';
 import { SlotSet } from '../protocol/slots/slot-set.ts';
-import { formatAddress } from '../protocol/text/addresses.ts';
+import { mention } from '../protocol/text/addresses.ts';
 import type { NodeLine } from '../protocol/text/nodes.ts';
 import { isMaster, ownLineOf } from '../protocol/text/nodes.ts';
 import { fetchNodes } from '../survey/cluster-nodes.ts';
@@ -46,12 +47,12 @@ export async function untilCopyIsSpare(
   if (context.orphans.has(node.id) || (!isReplica && moved.size === 0)) return 'already';
   const name = nameOfRef(node);
   let lines = seen;
-  const giveUp = (reason: string) =>
-    new TribError('timeout', `${name} keeps its data, which may be the only copy: ${reason}.`, {
+  const giveUp = (reason: Text) =>
+    new TribError('timeout', say`${mention(name)} keeps its data, which may be the only copy: ${reason}.`, {
       hint: say`Do not stop it. See: ${advice`trib check ${name}`}`,
     });
   const isElectionOver = watchElection(context.clock);
-  const report = reportingWait(context, `a master is down, so the copy on ${name} may be needed`);
+  const report = reportingWait(context, say`a master is down, so the copy on ${mention(name)} may be needed`);
   return waitFor(context, giveUp, async (attempt) => {
     if (attempt.count > 1) lines = await fetchNodes(context.pool.at(node), answering).catch(ifSilent(lines));
     const own = ownLineOf(lines);
@@ -84,14 +85,14 @@ async function whyDown(
   master: NodeLine,
   replica: string | undefined,
   context: MoveContext,
-): Promise<string | undefined> {
+): Promise<Text | undefined> {
   const { pool, journal } = context;
   const peer = peerOfLine(master);
-  const address = formatAddress(pool.addressOf(peer));
-  const name = replica === undefined ? `the target ${address}` : `its master ${address}`;
-  if (master.flags.includes('fail')) return `the cluster has marked ${name} as failed`;
+  const address = mention(pool.addressOf(peer));
+  const name = replica === undefined ? say`the target ${address}` : say`its master ${address}`;
+  if (master.flags.includes('fail')) return say`the cluster has marked ${name} as failed`;
   const info = await pool.at(peer).info('default', answering).catch(ifSilent(undefined));
-  if (info === undefined) return `${name} does not answer`;
+  if (info === undefined) return say`${name} does not answer`;
   if (replica === undefined && !journal.isUnsaved(master.id)) return undefined;
   await reviewMaster(master.id, info, context, true);
   const owned = SlotSet.fromRanges(master.slots);
@@ -100,12 +101,19 @@ async function whyDown(
     !operationTraits[context.plan.operation].followsLosses &&
     journal.lossReports.some(({ slots }) => owned.within(slots).size > 0)
   )
-    throw new TribError('failed', `${replica ?? 'The node'} keeps its data, because ${name} may lack keys.`);
+    throw new TribError(
+      'failed',
+      say`${replica ? mention(replica) : 'The node'} keeps its data, because ${name} may lack keys.`,
+    );
   return undefined;
 }
 
 export function electedMeanwhile(name: string): TribError {
-  return new TribError('unsafe', `${name} has been elected master meanwhile, so it stays in its shard.`, {
-    hint: say`Do not stop it. See: ${advice`trib check ${name}`}`,
-  });
+  return new TribError(
+    'unsafe',
+    say`${mention(name)} has been elected master meanwhile, so it stays in its shard.`,
+    {
+      hint: say`Do not stop it. See: ${advice`trib check ${name}`}`,
+    },
+  );
 }

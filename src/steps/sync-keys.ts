@@ -2,8 +2,9 @@
 
 import type { StepContext, StepOutcome } from '../context/context.ts';
 import { TribError } from '../core/errors.ts';
+import { joinText, say, type Text } from '../core/text.ts';
 import type { SyncKeys } from '../plan/steps/sync-keys.ts';
-import { type Address, formatAddress } from '../protocol/text/addresses.ts';
+import { type Address, mention } from '../protocol/text/addresses.ts';
 import { admit } from '../sync/admit.ts';
 import { Bridge } from '../sync/bridge.ts';
 import { Checkpoint } from '../sync/checkpoint.ts';
@@ -73,11 +74,11 @@ async function refuseNewlyOccupied(step: SyncKeys, ends: Ends, context: StepCont
 
 function refuseOtherSource({ source, sourceNames }: SyncKeys, ends: Ends): void {
   if (sourceNames?.some((name) => ends.source.layout.names.includes(name)) !== false) return;
-  const message = `${source.map(formatAddress).join(', ')} has restarted since the plan was made, or is another server now.`;
+  const message = say`${joinText(source.map(mention), ', ')} has restarted since the plan was made, or is another server now.`;
   throw outdated(message);
 }
 
-function outdated(message: string): TribError {
+function outdated(message: Text): TribError {
   return new TribError('unsafe', message, {
     reason: 'plan-outdated',
     unchanged: true,

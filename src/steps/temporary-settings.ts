@@ -5,16 +5,17 @@ import type { Peer } from '../client/peer.ts';
 import type { ClientPool } from '../client/pool.ts';
 import { redisCli } from '../cluster/remedies/remedy.ts';
 import type { Context, StepContext } from '../context/context.ts';
-import { advice, joinText, say } from '../core/advice.ts';
+import { advice } from '../core/advice.ts';
 import { filterAsync } from '../core/collections.ts';
 import { TribError } from '../core/errors.ts';
 import { withoutFullStop } from '../core/sentence.ts';
+import { joinText, say, withDetails } from '../core/text.ts';
 import { newMasterOf } from '../data-wait/workers.ts';
 import { type TribEvent, warning } from '../events/events.ts';
-import { type NodeRef, nameOfRef, type Step } from '../plan/plan.ts';
+import type { NodeRef, Step } from '../plan/plan.ts';
 import { isOfOtherShard } from '../plan/shards.ts';
 import { stepsOf } from '../plan/steps/kinds.ts';
-import { formatAddress } from '../protocol/text/addresses.ts';
+import { mention } from '../protocol/text/addresses.ts';
 import { ownLineOf } from '../protocol/text/nodes.ts';
 import { fetchNodes, fetchOwnNode } from '../survey/cluster-nodes.ts';
 import { displacementOf, isAbsent, presenceOf } from '../survey/presence.ts';
@@ -71,7 +72,7 @@ export class TemporarySettings {
       context,
     );
     for (const { address } of lacking) {
-      const message = say`${formatAddress(address)} keeps ${noFailover} yes: if it were elected without the data of its new master, that data would be lost. Once it is in sync, resume the plan, or run: ${advice`redis-cli -h ${address.host} -p ${address.port} config set ${noFailover} no`}`;
+      const message = say`${mention(address)} keeps ${noFailover} yes: if it were elected without the data of its new master, that data would be lost. Once it is in sync, resume the plan, or run: ${advice`redis-cli -h ${address.host} -p ${address.port} config set ${noFailover} no`}`;
       context.emit({ ...warning(message), leavesSetting: true });
     }
   }
@@ -90,8 +91,8 @@ async function isHalfReplaced({ plan, pool }: StepContext): Promise<boolean> {
 
 function stillPinned(nodes: readonly NodeRef[]): TribEvent {
   const commands = nodes.map((node) => redisCli(node, 'config', 'set', allowMigration, 'yes'));
-  const heading = `${allowMigration} is still no on ${nodes.map(nameOfRef).join(', ')}, so that no replica leaves the shard before you resume the plan. If you give the plan up, run:`;
-  return { ...warning(joinText([heading, ...commands], '\n  ')), leavesSetting: true };
+  const heading = say`${allowMigration} is still no on ${joinText(nodes.map(mention), ', ')}, so that no replica leaves the shard before you resume the plan. If you give the plan up, run:`;
+  return { ...warning(withDetails(heading, commands)), leavesSetting: true };
 }
 
 /** The nodes that follow the master of another shard by now, have no link to it, and stay in the cluster. */
@@ -168,7 +169,7 @@ export async function setBack(
       return (await restoreDirective(node, name, value, context)) || presence === 'failed';
     const other = await displacementOf(node, context);
     if (other === undefined) return true;
-    const message = `${other.message} If that node still runs, set its ${name} to ${value} again.`;
+    const message = say`${other.text} If that node still runs, set its ${name} to ${value} again.`;
     context.emit({ ...warning(message), leavesSetting: true });
     return true;
   });
@@ -187,7 +188,7 @@ export async function restoreDirective(
     return true;
   } catch (error) {
     const { host, port } = node.address;
-    const message = say`${name} of ${formatAddress(node.address)} was not restored to ${value}: ${withoutFullStop(asFailure(error).message)}. To restore it, run: ${advice`redis-cli -h ${host} -p ${port} config set ${name} ${value}`}`;
+    const message = say`${name} of ${mention(node.address)} was not restored to ${value}: ${withoutFullStop(asFailure(error).text)}. To restore it, run: ${advice`redis-cli -h ${host} -p ${port} config set ${name} ${value}`}`;
     context.emit({ ...warning(message), leavesSetting: true });
     return false;
   }

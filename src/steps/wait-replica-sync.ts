@@ -6,12 +6,14 @@
 import { whyBehind } from '../cluster/model/readiness.ts';
 import { lineIn, type NodeView, type Replication } from '../cluster/model/topology.ts';
 import type { StepContext, StepOutcome } from '../context/context.ts';
-import { advice, say } from '../core/advice.ts';
+import { advice } from '../core/advice.ts';
 import { TribError } from '../core/errors.ts';
+import { say, type Text } from '../core/text.ts';
 import { DataWait, joinLimit } from '../data-wait/wait.ts';
 import { workerOfPlan } from '../data-wait/workers.ts';
-import { type NodeRef, nameOfRef } from '../plan/plan.ts';
+import type { NodeRef } from '../plan/plan.ts';
 import type { WaitReplicaSync } from '../plan/steps/waits.ts';
+import { mention } from '../protocol/text/addresses.ts';
 import type { DataProgress } from '../protocol/text/data-progress.ts';
 import { tryAskNodes } from '../survey/ask-node.ts';
 import { presenceOf, refuseFailed } from '../survey/presence.ts';
@@ -26,15 +28,15 @@ export async function waitReplicaSync(
   const wait = new DataWait(context, joinLimit(context, 'advance'), () => [
     workerOfPlan(replica, context, master),
   ]);
-  const giveUp = (reason: string) => notCaughtUp(replica, reason, wait.progressOf(replica));
+  const giveUp = (reason: Text) => notCaughtUp(replica, reason, wait.progressOf(replica));
   // The reasons call the replica "it", because the error begins with its name.
-  const show = (reason: string): string => {
-    wait.show(`${nameOfRef(replica)} is behind: ${reason}`);
+  const show = (reason: Text): Text => {
+    wait.show(say`${mention(replica)} is behind: ${reason}`);
     return reason;
   };
   return wait.until(giveUp, async () => {
     const views = await tryAskNodes(context.pool, [replica]);
-    if (typeof views === 'string') {
+    if (!Array.isArray(views)) {
       await refuseFailed(replica, [master], context.pool).catch(async (error: unknown) => {
         if (!(await wait.isAlive(replica))) throw error;
       });
@@ -45,9 +47,9 @@ export async function waitReplicaSync(
     // A master that restarts counts anew, under another replication ID.
     if (goal === undefined || (ofReplica?.masterLinkUp === true && ofReplica.replication.id !== goal.id)) {
       if ((await presenceOf(master, context)) === 'gone')
-        return show(`its master ${nameOfRef(master)} does not answer`);
+        return show(say`its master ${mention(master)} does not answer`);
       const ofMaster = await tryAskNodes(context.pool, [master]);
-      if (typeof ofMaster === 'string') return wait.show(ofMaster);
+      if (!Array.isArray(ofMaster)) return wait.show(ofMaster);
       goal = ofMaster[0]?.replication;
     }
     const reason = whyBehind(ofReplica, master.id, goal?.offset);
@@ -56,9 +58,9 @@ export async function waitReplicaSync(
   });
 }
 
-function notCaughtUp(replica: NodeRef, reason: string, progress: DataProgress | undefined): TribError {
-  const error = (why: string, cause = '') =>
-    new TribError('timeout', `${nameOfRef(replica)} has not caught up: ${why}.`, {
+function notCaughtUp(replica: NodeRef, reason: Text, progress: DataProgress | undefined): TribError {
+  const error = (why: Text, cause = '') =>
+    new TribError('timeout', say`${mention(replica)} has not caught up: ${why}.`, {
       reason: 'replica-not-ready',
       hint: `See the logs of the replica and its master. ${cause}The synchronization continues: try again later, or increase --join-timeout.`,
     });
@@ -74,10 +76,10 @@ async function refuseLost(view: NodeView | undefined, master: NodeRef, context: 
   if (line === undefined) return;
   const hasFailed = line.flags.includes('fail');
   if (line.flags.includes('slave') || (hasFailed && line.slots.length === 0))
-    throw new TribError('unsafe', `${nameOfRef(master)} is no longer a master.`);
+    throw new TribError('unsafe', say`${mention(master)} is no longer a master.`);
   // One that has returned keeps the mark for up to twice the node timeout.
   if (hasFailed && (await presenceOf(master, context, answering)) !== 'there')
-    throw new TribError('failed', `${nameOfRef(master)} has failed.`, {
+    throw new TribError('failed', say`${mention(master)} has failed.`, {
       hint: say`See ${advice`trib check`}.`,
     });
 }

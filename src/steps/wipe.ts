@@ -11,14 +11,16 @@ import { isSettled } from '../cluster/model/merge.ts';
 import type { NodeView } from '../cluster/model/topology.ts';
 import type { StepContext, StepOutcome } from '../context/context.ts';
 import { TribError } from '../core/errors.ts';
+import { say, type Text } from '../core/text.ts';
 import { DataWait, joinLimit } from '../data-wait/wait.ts';
 import { Conflict } from '../jobs/conflict.ts';
 import { withNewIds } from '../plan/after-wipe.ts';
 import type { Plan } from '../plan/plan.ts';
 import { stepsOf } from '../plan/steps/kinds.ts';
-import { idsOf, nameOfRef } from '../plan/steps/step-kind.ts';
+import { idsOf } from '../plan/steps/step-kind.ts';
 import type { Wipe } from '../plan/steps/wipe.ts';
 import { keysByNode, wipedBy, wipesKeys } from '../plan/steps/wipe.ts';
+import { mention } from '../protocol/text/addresses.ts';
 import { findNodeAt, tryAskNodes } from '../survey/ask-node.ts';
 import { emptyFiles } from './empty-files.ts';
 import { withTimeToFlush } from './flush.ts';
@@ -27,16 +29,16 @@ export async function wipe(step: Wipe, context: StepContext): Promise<StepOutcom
   const { pool } = context;
   const oldIds = idsOf(wipedBy(step));
   const mayFlush = wipesKeys(step) && context.options.allowDataLoss === true;
-  const giveUp = (reason: string) => new TribError('timeout', `Not all nodes were reset: ${reason}.`);
+  const giveUp = (reason: Text) => new TribError('timeout', say`Not all nodes were reset: ${reason}.`);
   let left: readonly NodeView[] = [];
   const wait = new DataWait(context, joinLimit(context), () => wipedBy(step).map((node) => ({ node })));
   // A node that is not reset yet can meet one that is.
   await wait.until(giveUp, async () => {
     const views = await tryAskNodes(pool, wipedBy(step));
-    if (typeof views === 'string') return wait.show(views);
+    if (!Array.isArray(views)) return wait.show(views);
     left = views.filter(({ id }) => oldIds.includes(id));
     const loading = left.find(({ loadedPercent }) => loadedPercent !== undefined);
-    if (loading !== undefined) return wait.show(`${nameOfRef(loading)} is loading its data`);
+    if (loading !== undefined) return wait.show(say`${mention(loading)} is loading its data`);
     refuseUnapproved(left, oldIds, mayFlush);
     return separate(left, mayFlush, context);
   });
@@ -51,10 +53,10 @@ function refuseUnapproved(views: readonly NodeView[], oldIds: readonly string[],
     lines.some((line) => isSettled(line) && !oldIds.includes(line.id)),
   );
   if (member !== undefined)
-    throw new Conflict(`${nameOfRef(member)} has met another node since the plan was made.`, { hint });
+    throw new Conflict(say`${mention(member)} has met another node since the plan was made.`, { hint });
   const keys = mayFlush ? undefined : keysByNode(views);
   if (keys !== undefined)
-    throw new Conflict(`The nodes have got keys since the plan was made: ${keys}.`, { hint });
+    throw new Conflict(say`The nodes have got keys since the plan was made: ${keys}.`, { hint });
 }
 
 /**
@@ -65,7 +67,7 @@ async function separate(
   views: readonly NodeView[],
   mayFlush: boolean,
   context: StepContext,
-): Promise<string | undefined> {
+): Promise<Text | undefined> {
   const used = views.filter(
     ({ lines, keyCount }) => lines.length > 1 || keyCount > 0 || lines[0]?.slots.length,
   );
@@ -76,7 +78,7 @@ async function separate(
     ),
   );
   await Promise.all(resets);
-  return used[0] && `${nameOfRef(used[0])} is still in use`;
+  return used[0] && say`${mention(used[0])} is still in use`;
 }
 
 async function resetSoftly(client: NodeClient, flushes: boolean, options: RequestOptions): Promise<void> {
@@ -96,6 +98,7 @@ export async function planAfterWipe(step: Wipe, plan: Plan, pool: ClientPool): P
   const views = await Promise.all(wipedBy(step).map((node) => findNodeAt(pool, pool.addressOf(node))));
   const rest = withNewIds(plan, views);
   const [old] = stepsOf(rest.steps, 'wipe').flatMap(wipedBy);
-  if (old !== undefined) throw new TribError('failed', `${nameOfRef(old)} has restarted with its old files.`);
+  if (old !== undefined)
+    throw new TribError('failed', say`${mention(old)} has restarted with its old files.`);
   return { ...rest, steps: [step, ...rest.steps] };
 }

@@ -16,7 +16,8 @@ import { groupBy } from '../core/collections.ts';
 import { TribError } from '../core/errors.ts';
 import { ifSystemError } from '../core/expected-errors.ts';
 import { forEitherSide } from '../core/sides.ts';
-import { type Address, formatAddress, isLoopback, sameAddress } from '../protocol/text/addresses.ts';
+import { joinText, say } from '../core/text.ts';
+import { type Address, formatAddress, isLoopback, mention, sameAddress } from '../protocol/text/addresses.ts';
 import { runIdOf } from '../protocol/text/history.ts';
 import { type InfoFields, parseInfo } from '../protocol/text/info.ts';
 
@@ -33,7 +34,7 @@ export class SharedAddress extends TribError {
   readonly view: NodeView;
 
   constructor(view: NodeView) {
-    super('usage', `${formatAddress(view.address)} leads to several nodes, as a load balancer does.`, {
+    super('usage', say`${mention(view.address)} leads to several nodes, as a load balancer does.`, {
       hint: 'Name the node by its own address or its ID.',
     });
     this.view = view;
@@ -113,7 +114,7 @@ export class OnlyBalancer extends TribError {
     const more = names.length > maxNamed ? ` and ${names.length - maxNamed} more` : '';
     super(
       'connect',
-      `${formatAddress(view.address)} leads to several nodes, as a load balancer does, and trib reaches none of them at its own address: ${names.slice(0, maxNamed).join(', ')}${more}.`,
+      say`${mention(view.address)} leads to several nodes, as a load balancer does, and trib reaches none of them at its own address: ${joinText(names.slice(0, maxNamed).map(mention), ', ')}${more}.`,
       {
         hint: forEitherSide(({ flag }) =>
           orWithFlag(
@@ -128,8 +129,8 @@ export class OnlyBalancer extends TribError {
 
 /** The error for a list of addresses that lead to different data sets. */
 export function notTogether(one: Address, other: Address): TribError {
-  const names = `${formatAddress(one)} and ${formatAddress(other)}`;
-  return new TribError('usage', `${names} do not belong together.`, {
+  const names = say`${mention(one)} and ${mention(other)}`;
+  return new TribError('usage', say`${names} do not belong together.`, {
     hint: 'List only nodes of one cluster, Sentinels of one group, or a master and its replicas. Run the command once for each data set.',
   });
 }

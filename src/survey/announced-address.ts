@@ -5,9 +5,10 @@ import { isRefused } from '../client/dial.ts';
 import { ClientPool } from '../client/pool.ts';
 import { OtherServer } from '../client/proof.ts';
 import type { PathFault } from '../cluster/addresses/paths.ts';
-import { announcedBy, lineIn, type NodeView, nameOfNode } from '../cluster/model/topology.ts';
+import { announcedBy, lineIn, type NodeView } from '../cluster/model/topology.ts';
 import { TribError } from '../core/errors.ts';
-import type { Address } from '../protocol/text/addresses.ts';
+import { say } from '../core/text.ts';
+import { type Address, mention } from '../protocol/text/addresses.ts';
 import { isRoutable } from '../protocol/text/ips.ts';
 import { serverHas } from '../protocol/text/server-replies.ts';
 import { askNetwork, isOfThisMachine } from './peer-address.ts';
@@ -53,7 +54,7 @@ async function ipFault(
   if (isCutOff || network?.announcedIp !== address.host || !(await failureAt(pool, view.id, address)))
     return undefined;
   return {
-    cause: `${nameOfNode(view)} announces ${address.host}, at which neither trib nor other nodes reach it`,
+    cause: say`${mention(view)} announces ${address.host}, at which neither trib nor other nodes reach it`,
     remedy: 'Correct its cluster-announce-ip, or open its client and bus ports at that address',
   };
 }
@@ -99,7 +100,7 @@ async function portFault(pool: ClientPool, view: NodeView): Promise<PathFault | 
   if (!failure || !(failure instanceof OtherServer || isRefused(failure))) return undefined;
   const found = failure instanceof OtherServer ? 'another server answers' : 'nothing listens';
   return {
-    cause: `${nameOfNode(view)} announces port ${own.port}, at which ${found}`,
+    cause: say`${mention(view)} announces port ${own.port}, at which ${found}`,
     remedy: `Set its ${setting} to 0, or forward port ${own.port} to ${port}`,
   };
 }

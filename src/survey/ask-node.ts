@@ -20,7 +20,8 @@ import { syncingReplicas } from '../cluster/checks/refused-writes.ts';
 import { isFailing } from '../cluster/model/merge.ts';
 import type { NodeView, Replication, Statistics } from '../cluster/model/topology.ts';
 import { TribError } from '../core/errors.ts';
-import { type Address, formatAddress, isLoopback } from '../protocol/text/addresses.ts';
+import { say, type Text } from '../core/text.ts';
+import { type Address, isLoopback, mention } from '../protocol/text/addresses.ts';
 import { cutOf, replicationIdOf, runIdOf } from '../protocol/text/history.ts';
 import {
   type InfoFields,
@@ -78,7 +79,7 @@ export interface AskOptions {
 /** The address is that of a Sentinel. */
 export class IsSentinel extends TribError {
   constructor(address: Address) {
-    super('failed', `${formatAddress(address)} is a Sentinel, not a node of a cluster.`, {
+    super('failed', say`${mention(address)} is a Sentinel, not a node of a cluster.`, {
       hint: 'With a Sentinel, use check, nodes, watch, wait, failover or call.',
     });
   }
@@ -107,7 +108,7 @@ const questionsWithSettings: readonly Command[] = [...questions.slice(0, 2), ['I
  * The views of all nodes in order, or the reason for a temporary failure: a node loads its data, or its connection
  * broke. Throws a TribError for permanent errors.
  */
-export function tryAskNodes(pool: ClientPool, nodes: readonly Peer[]): Promise<NodeView[] | string> {
+export function tryAskNodes(pool: ClientPool, nodes: readonly Peer[]): Promise<NodeView[] | Text> {
   const parser = new NodesParser();
   return Promise.all(nodes.map((node) => askNode(pool, node, { parser, waitMs: 0 }))).catch(reasonToWait);
 }
@@ -198,7 +199,7 @@ async function askView(client: NodeClient, options: AskOptions): Promise<NodeVie
   client.noteMembers(lines);
   const own = ownLineOf(lines);
   if (own === undefined) {
-    throw new TribError('failed', `${formatAddress(address)} does not list itself in CLUSTER NODES.`);
+    throw new TribError('failed', say`${mention(address)} does not list itself in CLUSTER NODES.`);
   }
   const clusterInfo = parseInfo(String(cluster));
   // A link that is being opened is listed as connected, also to an address where no node is any more.
@@ -295,4 +296,9 @@ function bytesOf(address: Address, command: Command, reply: Reply | undefined, i
   if (reply.state === undefined) throw error;
   const hint = 'The node is running. Try again later, or name another node of the cluster.';
   throw new NotNow(error.text, { hint, cause: reply, loadedPercent: loadedPercentIn(info) });
+}
+
+/** Tells a view from the reason why a node has given none. */
+export function isView(answer: NodeView | Text): answer is NodeView {
+  return typeof answer === 'object' && 'id' in answer;
 }

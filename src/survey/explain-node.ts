@@ -9,17 +9,10 @@ import { describeState, isAlone, knowsMembers, mayBeReplaced } from '../cluster/
 import type { ClusterNode, NodeView, Topology } from '../cluster/model/topology.ts';
 import { hasAddress, nameOfNode } from '../cluster/model/topology.ts';
 import { seedsOf } from '../cluster/remedies/remedy.ts';
-import {
-  type AdvisedCommand,
-  advice,
-  asAlternative,
-  asState,
-  type Hint,
-  type Remedy,
-  say,
-  type Text,
-} from '../core/advice.ts';
+import { advice, asAlternative, asState, type Hint, type Remedy } from '../core/advice.ts';
 import { TribError } from '../core/errors.ts';
+import { type AdvisedCommand, detail, say, type Text } from '../core/text.ts';
+import { mention } from '../protocol/text/addresses.ts';
 import { askSuccessor } from './successor.ts';
 import { survey } from './survey.ts';
 
@@ -107,7 +100,7 @@ function forEachId(
   lineFor: (id: string) => AdvisedCommand,
 ): (Text | Remedy)[] {
   return lost.map(({ id }, at) => {
-    const line = say`  ${lineFor(id)}`;
+    const line = detail(lineFor(id));
     return at === 0 ? say`${aim}\n${line}` : asAlternative(line);
   });
 }
@@ -158,17 +151,17 @@ function waysPast(
   lineFor: ((successor: string) => AdvisedCommand) | undefined,
 ): Hint {
   const remedies = adviceAbout(topology, dead).filter(({ isState }) => !isState);
-  const absence = `${nameOfNode(dead)} ${describeState(topology, dead)}`;
-  if (successor === 'none') return [asState(`${absence}, and had no slots.`), ...remedies];
+  const absence = say`${mention(dead)} ${describeState(topology, dead)}`;
+  if (successor === 'none') return [asState(say`${absence}, and had no slots.`), ...remedies];
   if (successor === 'unknown')
     return [
-      asState(`${absence} and has no slots, so a replica may have replaced it.`),
+      asState(say`${absence} and has no slots, so a replica may have replaced it.`),
       ...remedies,
       asAlternative(say`To see the present masters: ${advice`trib nodes ${seedsOf(topology)}`}`),
     ];
   const name = nameOfNode(successor);
   return [
-    asState(`${absence}, and ${name} has replaced it as the master.`),
-    ...(lineFor ? [say`Name ${name} instead: ${lineFor(name)}`] : remedies),
+    asState(say`${absence}, and ${mention(name)} has replaced it as the master.`),
+    ...(lineFor ? [say`Name ${mention(name)} instead: ${lineFor(name)}`] : remedies),
   ];
 }

@@ -6,9 +6,10 @@ import type { ClientPool } from '../client/pool.ts';
 import { knowsMembers } from '../cluster/model/node-state.ts';
 import { hasAddress, type NodeView, type Topology } from '../cluster/model/topology.ts';
 import { seedsOf } from '../cluster/remedies/remedy.ts';
-import { advice, joinText } from '../core/advice.ts';
+import { advice } from '../core/advice.ts';
 import { TribError } from '../core/errors.ts';
 import { quotedInput } from '../core/secrets.ts';
+import { withDetails } from '../core/text.ts';
 import { parseAddress } from '../protocol/text/addresses.ts';
 import { findNodeAt } from './ask-node.ts';
 
@@ -39,12 +40,9 @@ export async function findForgotten(
     `${quotedInput(word)} matches no node, but may be a member that does not answer.`,
     {
       unchanged: true,
-      hint: joinText(
-        [
-          'If it is, name it by its ID:',
-          ...candidates.map(({ id }) => advice`trib del-node ${seed} ${id} --if-exists`),
-        ],
-        '\n  ',
+      hint: withDetails(
+        'If it is, name it by its ID:',
+        candidates.map(({ id }) => advice`trib del-node ${seed} ${id} --if-exists`),
       ),
     },
   );

@@ -8,15 +8,17 @@ import { ReplyError } from '../client/command.ts';
 import type { NodeClient } from '../client/node-client.ts';
 import type { ClientPool } from '../client/pool.ts';
 import { readSnapshot } from '../client/snapshot.ts';
-import { type ClusterNode, countSlots, nameOfNode } from '../cluster/model/topology.ts';
+import { type ClusterNode, countSlots } from '../cluster/model/topology.ts';
 import { memoryOf } from '../cluster/settings/memory.ts';
 import { sumOf } from '../core/collections.ts';
 import { counted } from '../core/counted.ts';
-import { TribError } from '../core/errors.ts';
+import { TribError, textOfError } from '../core/errors.ts';
+import { say } from '../core/text.ts';
 import { RdbError } from '../protocol/rdb/errors.ts';
 import { RdbScanner } from '../protocol/rdb/scanner.ts';
 import { keySlot, SLOT_COUNT } from '../protocol/slots/key-slot.ts';
 import { SlotSet } from '../protocol/slots/slot-set.ts';
+import { mention } from '../protocol/text/addresses.ts';
 import { type InfoFields, infoKeyCount, infoNumber, parseInfo } from '../protocol/text/info.ts';
 import type { NodeLine } from '../protocol/text/nodes.ts';
 import { ownLineOf, parseNodes } from '../protocol/text/nodes.ts';
@@ -57,7 +59,7 @@ export async function countHiddenKeys(
     if (!(cause instanceof TribError || cause instanceof RdbError)) throw cause;
     throw new TribError(
       cause instanceof TribError ? cause.code : 'failed',
-      `${nameOfNode(node)} hides ${counted(hidden, 'key')} of slots that it does not own, and its snapshot could not be read: ${cause.message}`,
+      say`${mention(node)} hides ${counted(hidden, 'key')} of slots that it does not own, and its snapshot could not be read: ${textOfError(cause)}`,
       { cause, hint: 'To find these keys, trib needs SYNC and REPLCONF, as for a backup.' },
     );
   }

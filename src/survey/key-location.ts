@@ -15,7 +15,9 @@ import {
   type Topology,
 } from '../cluster/model/topology.ts';
 import { TribError } from '../core/errors.ts';
+import { say } from '../core/text.ts';
 import { keySlot } from '../protocol/slots/key-slot.ts';
+import { mention } from '../protocol/text/addresses.ts';
 import { isRedirection } from '../protocol/text/server-replies.ts';
 import type { KeyRouter } from './key-router.ts';
 
@@ -93,7 +95,7 @@ export async function locateKey(
       importer = isAsking ? peer : undefined;
       const node = nodeById(topology, peer.id);
       if (node !== undefined && node.view === undefined)
-        throw new TribError('connect', `${nameOfNode(node)} ${describeState(topology, node)}.`);
+        throw new TribError('connect', say`${mention(node)} ${describeState(topology, node)}.`);
       const value = await readValue(pool.at(peer).in(database), key, isAsking);
       return value instanceof ReplyError
         ? value

@@ -2,6 +2,7 @@
  * Routes keys to the masters of their slots. A MOVED or ASK names the address that a node announces. The router finds
  * the member of that address, so that the connection to it is verified like any other.
  */
+
 import { ifSilent, ReplyError } from '../client/command.ts';
 import { type Peer, peerOfLine } from '../client/peer.ts';
 import type { ClientPool } from '../client/pool.ts';
@@ -10,9 +11,10 @@ import { distinctViews, mastersOf, type Topology, viewsOf } from '../cluster/mod
 import { migrationsIn } from '../cluster/slots/migrations.ts';
 import { type Clock, delay } from '../core/clock.ts';
 import { TribError } from '../core/errors.ts';
+import { say } from '../core/text.ts';
 import { SLOT_COUNT } from '../protocol/slots/key-slot.ts';
 import { type SlotRange, SlotSet } from '../protocol/slots/slot-set.ts';
-import { type Address, formatAddress, sameAddress } from '../protocol/text/addresses.ts';
+import { type Address, mention, sameAddress } from '../protocol/text/addresses.ts';
 import type { NodeLine } from '../protocol/text/nodes.ts';
 import { redirectionIn } from '../protocol/text/server-replies.ts';
 import { NotTheMaster } from './standalone.ts';
@@ -121,7 +123,7 @@ export class KeyRouter {
       if (next === undefined)
         throw new TribError(
           'failed',
-          `${formatAddress(node.address)} redirects to an unknown node: ${answer.message}`,
+          say`${mention(node.address)} redirects to an unknown node: ${answer.message}`,
         );
       [node, isAsking] = [next, redirection?.kind === 'ASK'];
       await delay(clock, count * redirectionPauseMs);

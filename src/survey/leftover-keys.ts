@@ -6,13 +6,14 @@
 import { ifFailed } from '../client/command.ts';
 import type { NodeClient } from '../client/node-client.ts';
 import type { Peer } from '../client/peer.ts';
-import { advice, type Hint, say, withFlag } from '../core/advice.ts';
+import { advice, type Hint, withFlag } from '../core/advice.ts';
 import type { Clock } from '../core/clock.ts';
 import { sumOf } from '../core/collections.ts';
 import { counted } from '../core/counted.ts';
 import { poll } from '../core/poll.ts';
+import { say, type Text } from '../core/text.ts';
 import { nameSlots, SlotSet } from '../protocol/slots/slot-set.ts';
-import { formatAddress } from '../protocol/text/addresses.ts';
+import { formatAddress, mention } from '../protocol/text/addresses.ts';
 import { infoDatabases } from '../protocol/text/info.ts';
 import type { ServerVersion } from '../protocol/text/releases.ts';
 import { migrationLists } from '../protocol/text/server-replies.ts';
@@ -118,11 +119,11 @@ async function askImportedSlots(target: NodeClient): Promise<SlotSet> {
 }
 
 /** Says without a full stop what the node has, and what an atomic import would do with that. */
-export function describeLeftovers({ node, isReplica, keys, slots }: LeftoverKeys): string {
-  const name = `${formatAddress(node.address)}${isReplica ? ', a replica of the target,' : ''}`;
+export function describeLeftovers({ node, isReplica, keys, slots }: LeftoverKeys): Text {
+  const name = say`${mention(node.address)}${isReplica ? ', a replica of the target,' : ''}`;
   return slots === undefined
-    ? `${name} has ${counted(keys, 'key')} of slots that it does not own, which an atomic migration may delete`
-    : `${name} has ${counted(keys, 'key')} in ${nameSlots(slots)} already, so an atomic migration would crash it`;
+    ? say`${name} has ${counted(keys, 'key')} of slots that it does not own, which an atomic migration may delete`
+    : say`${name} has ${counted(keys, 'key')} in ${nameSlots(slots)} already, so an atomic migration would crash it`;
 }
 
 /** Returns the advice for an operator who has asked for an atomic migration despite leftover keys. */

@@ -17,7 +17,9 @@ import {
 import { inspect, seedsOf } from '../cluster/remedies/remedy.ts';
 import { advice, type Remedy } from '../core/advice.ts';
 import { filterAsync } from '../core/collections.ts';
+import { say } from '../core/text.ts';
 import { formatRanges, listRanges } from '../protocol/slots/slot-set.ts';
+import { mention } from '../protocol/text/addresses.ts';
 import { infoCalls, parseInfo } from '../protocol/text/info.ts';
 import { votesIn } from './ask-node.ts';
 
@@ -83,8 +85,8 @@ async function hasLeftShard(pool: ClientPool, { master, other }: Suspect): Promi
 function describe({ master, other }: Suspect, topology: Topology): Finding {
   const slots = formatRanges(master.slots, ',');
   const [name, isBlank] = [nameOfNode(master), other.slotCount === 0];
-  const copied = `${isBlank ? 'the blank server' : 'another shard, that of'} ${nameOfNode(other)}`;
-  const message = `${name} was elected with a copy of ${copied}. It lacks the keys that slots ${listRanges(master.slots)} had until then.`;
+  const copied = say`${isBlank ? 'the blank server' : 'another shard, that of'} ${mention(other)}`;
+  const message = say`${mention(name)} was elected with a copy of ${copied}. It lacks the keys that slots ${listRanges(master.slots)} had until then.`;
   const admit: Remedy = {
     action: 'run',
     text: 'Then add that server as its replica, which ends this report',
@@ -103,7 +105,7 @@ function describe({ master, other }: Suspect, topology: Topology): Finding {
 /** The replication IDs do not tell to which of the two shards the copy belongs. */
 function describePair({ master, other }: Suspect, topology: Topology): Finding {
   const seeds = seedsOf(topology);
-  const message = `${nameOfNode(master)} and ${nameOfNode(other)} were elected with copies of the same shard. One of them lacks the keys that its slots had until then.`;
+  const message = say`${mention(master)} and ${mention(other)} were elected with copies of the same shard. One of them lacks the keys that its slots had until then.`;
   return withRemedies(finding('foreign-data', 'error', message, [master, other]), [
     inspect('Count the keys in the slots of each', advice`trib keys ${seeds} --count --node NODE`),
     inspect('Restore only those from a backup', advice`trib restore FILE ${seeds} --range SLOTS`),

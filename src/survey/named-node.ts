@@ -4,11 +4,12 @@ import type { ClientPool } from '../client/pool.ts';
 import { findMaster, nodesMatching, onlyMatch, refuseAmbiguousNumber } from '../cluster/model/find-node.ts';
 import { nodesCalled } from '../cluster/model/node-names.ts';
 import type { NodeView } from '../cluster/model/topology.ts';
-import { type ClusterNode, nameOfNode, nodeById, type Topology } from '../cluster/model/topology.ts';
+import { type ClusterNode, nodeById, type Topology } from '../cluster/model/topology.ts';
 import { seedsOf } from '../cluster/remedies/remedy.ts';
-import { advice, asAlternative, say } from '../core/advice.ts';
+import { advice, asAlternative } from '../core/advice.ts';
 import { TribError } from '../core/errors.ts';
-import { type Address, parseAddress } from '../protocol/text/addresses.ts';
+import { say } from '../core/text.ts';
+import { type Address, mention, parseAddress } from '../protocol/text/addresses.ts';
 import { ipsOf, SharedAddress } from './addresses.ts';
 import { findNodeAt } from './ask-node.ts';
 import type { NodeUse } from './explain-node.ts';
@@ -104,7 +105,7 @@ export async function formerHolder(
  * containers can swap their addresses, so the command could mean either node.
  */
 export function addressTaken(word: string, former: ClusterNode, topology: Topology): TribError {
-  const message = `The unfinished run meant another node than the one that has ${word} now. That node is at ${nameOfNode(former)}.`;
+  const message = say`The unfinished run meant another node than the one that has ${word} now. That node is at ${mention(former)}.`;
   return new TribError('unsafe', message, {
     reason: 'unfinished-run',
     unchanged: true,

@@ -15,11 +15,12 @@ import {
   type Topology,
 } from '../cluster/model/topology.ts';
 import { hasKeysBeyond, unplacedCopies } from '../cluster/outages/copies.ts';
-import { advice, say } from '../core/advice.ts';
-import { messageOf, TribError } from '../core/errors.ts';
+import { advice } from '../core/advice.ts';
+import { messageOf, TribError, textOfError } from '../core/errors.ts';
+import { say } from '../core/text.ts';
 import { keySlot, SLOT_COUNT } from '../protocol/slots/key-slot.ts';
 import { SlotSet } from '../protocol/slots/slot-set.ts';
-import { type Address, formatAddress } from '../protocol/text/addresses.ts';
+import { type Address, formatAddress, mention } from '../protocol/text/addresses.ts';
 import { hasAppendOnlyFile, type InfoFields, infoDatabases, infoNumber } from '../protocol/text/info.ts';
 import { NodesTextError, parseNodes } from '../protocol/text/nodes.ts';
 import { isMaxClients, sentinelHostsIn } from '../protocol/text/server-replies.ts';
@@ -34,7 +35,7 @@ export function silenceOf(address: Address, error: unknown): Silence {
   if (!(error instanceof TribError || error instanceof ReplyError || error instanceof NodesTextError))
     throw error;
   if (error instanceof LocalFailure) throw error;
-  const reason = messageOf(error);
+  const reason = textOfError(error);
   if (error instanceof NotClustered) return { address, reason, refusal: 'not-clustered' };
   if (error instanceof ProtectedMode) return { address, reason, refusal: 'protected' };
   if (error instanceof NotNow && error.state !== undefined)
@@ -45,7 +46,7 @@ export function silenceOf(address: Address, error: unknown): Silence {
     return { address, reason, refusal: 'denied', ...(isTlsFailure(error) && { kind: 'tls' }) };
   if (error instanceof TribError && error.code === 'timeout') return { address, reason, kind: 'no-reply' };
   // The server's last words are part of the error of a lost connection.
-  return isMaxClients(reason) ? { address, reason, refusal: 'max-clients' } : { address, reason };
+  return isMaxClients(messageOf(error)) ? { address, reason, refusal: 'max-clients' } : { address, reason };
 }
 
 /** Undefined unless INFO shows that the node is loading. */
@@ -83,7 +84,7 @@ export async function notClustered(client: NodeClient): Promise<NotClustered> {
   const hosts = sentinelHostsIn(String(clients));
   return new NotClustered(
     'failed',
-    `[ERR] Node ${formatAddress(client.address)} is not configured as a cluster node.`,
+    say`[ERR] Node ${mention(client.address)} is not configured as a cluster node.`,
     {
       reason: 'cluster-disabled',
       node: formatAddress(client.address),

@@ -6,7 +6,8 @@ import type { Command } from '../client/command.ts';
 import type { NodeClient } from '../client/node-client.ts';
 import { configuredIpOf, type Network, networkOf, networkSettings } from '../cluster/addresses/endpoints.ts';
 import { TribError } from '../core/errors.ts';
-import { formatAddress } from '../protocol/text/addresses.ts';
+import { say } from '../core/text.ts';
+import { mention } from '../protocol/text/addresses.ts';
 import { isRoutable } from '../protocol/text/ips.ts';
 import type { NodeLine } from '../protocol/text/nodes.ts';
 import { askSettings } from './ask-settings.ts';
@@ -55,7 +56,7 @@ export async function contactIp(client: NodeClient, own: NodeLine | undefined): 
     isIP(one ?? ''),
   );
   if (ip !== undefined) return ip;
-  throw new TribError('failed', `The IP address of ${formatAddress(client.address)} is unknown.`, {
+  throw new TribError('failed', say`The IP address of ${mention(client.address)} is unknown.`, {
     hint: 'Give its IP address instead of its name, or set cluster-announce-ip on it.',
   });
 }

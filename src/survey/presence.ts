@@ -5,9 +5,11 @@ import { isRefused } from '../client/dial.ts';
 import type { RequestOptions } from '../client/node-client.ts';
 import type { ClientPool } from '../client/pool.ts';
 import { OtherServer } from '../client/proof.ts';
-import { advice, say } from '../core/advice.ts';
+import { advice } from '../core/advice.ts';
 import { TribError } from '../core/errors.ts';
-import { type NodeRef, nameOfRef } from '../plan/plan.ts';
+import { say } from '../core/text.ts';
+import type { NodeRef } from '../plan/plan.ts';
+import { mention } from '../protocol/text/addresses.ts';
 import { fetchNodes } from './cluster-nodes.ts';
 
 /**
@@ -59,7 +61,7 @@ export async function refuseFailed(
   pool: ClientPool,
 ): Promise<void> {
   if ((await askFailedIds(members, pool)).has(node.id))
-    throw new TribError('failed', `${nameOfRef(node)} has failed.`, {
+    throw new TribError('failed', say`${mention(node)} has failed.`, {
       hint: say`See ${advice`trib check`}.`,
     });
 }

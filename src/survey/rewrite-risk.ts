@@ -5,10 +5,11 @@
 
 import { ifFailed } from '../client/command.ts';
 import type { NodeClient } from '../client/node-client.ts';
-import { advice, say, type Text } from '../core/advice.ts';
+import { advice } from '../core/advice.ts';
 import { shortList } from '../core/short-list.ts';
+import { say, type Text } from '../core/text.ts';
 import { addedModules } from '../protocol/modules/loaded.ts';
-import { formatAddress } from '../protocol/text/addresses.ts';
+import { formatAddress, mention } from '../protocol/text/addresses.ts';
 import { infoLoadedModules, parseInfo } from '../protocol/text/info.ts';
 import { canRewrite } from '../protocol/text/server-bugs.ts';
 import { isOwnFile, readConfigFile, valuesIn } from './config-file.ts';
@@ -16,7 +17,7 @@ import { isOwnFile, readConfigFile, valuesIn } from './config-file.ts';
 export interface RewriteRisk {
   /** Modules usually come from another file or the command line, and users seldom do. */
   readonly outcome: 'warning' | 'note';
-  readonly message: string;
+  readonly message: Text;
   readonly remedy?: Text;
 }
 
@@ -48,7 +49,7 @@ export async function askRewrite(client: NodeClient): Promise<Rewrite | undefine
   const risk: RewriteRisk = {
     outcome: hasModules ? 'warning' : 'note',
     message: `If a node has ${directives.join(' or ')} lines in an included file or on its command line, CONFIG REWRITE repeats them in the main file, and the node does not start again.`,
-    remedy: say`Before a restart, remove the repeated lines, and no others, from the main file of each node. To list the candidates on ${name}: ${search}`,
+    remedy: say`Before a restart, remove the repeated lines, and no others, from the main file of each node. To list the candidates on ${mention(name)}: ${search}`,
   };
   return { name, isReachable: isOwnFile(file), risk: directives.length > 0 ? risk : undefined };
 }
@@ -57,6 +58,6 @@ export async function askRewrite(client: NodeClient): Promise<Rewrite | undefine
 export function sideEffectsOf(rewrites: readonly (Rewrite | undefined)[]): RewriteRisk[] {
   const names = rewrites.flatMap((rewrite) => (rewrite?.isReachable === false ? rewrite.name : []));
   if (names.length === 0) return [];
-  const message = `CONFIG REWRITE on ${shortList(names.sort())} can make the configuration file readable for all, and adds a "user default" line that overrides a later requirepass.`;
+  const message = say`CONFIG REWRITE on ${shortList(names.sort().map(mention))} can make the configuration file readable for all, and adds a "user default" line that overrides a later requirepass.`;
   return [{ outcome: 'note', message }];
 }

@@ -9,7 +9,8 @@ import type { Clock } from '../core/clock.ts';
 import { groupBy } from '../core/collections.ts';
 import { TribError } from '../core/errors.ts';
 import { shortId } from '../core/short-id.ts';
-import { type Address, formatAddress, sameAddress } from '../protocol/text/addresses.ts';
+import { say } from '../core/text.ts';
+import { type Address, formatAddress, mention, sameAddress } from '../protocol/text/addresses.ts';
 import { runIdOf } from '../protocol/text/history.ts';
 import { type InfoFields, infoKeyCount, infoNumber, parseInfo } from '../protocol/text/info.ts';
 import {
@@ -185,8 +186,7 @@ async function askSentinel(pool: ClientPool, address: Address, timeoutMs: number
   const options = { repeatable: true, timeoutMs };
   const [server = null, sentinel = null, id, masters] = await client.pipeline(sentinelQuestions, options);
   const serverInfo = parseInfo(textOf(address, ['INFO'], server));
-  if (!isSentinelInfo(serverInfo))
-    throw new TribError('failed', `${formatAddress(address)} is not a Sentinel.`);
+  if (!isSentinelInfo(serverInfo)) throw new TribError('failed', say`${mention(address)} is not a Sentinel.`);
   client.noteRunId(runIdOf(serverInfo));
   const listed = parseInstances(masters);
   const lists = await client.pipeline(

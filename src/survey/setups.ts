@@ -5,11 +5,12 @@ import { type Command, isBarred, type Reply, ReplyError, refusal } from '../clie
 import type { ClientPool } from '../client/pool.ts';
 import { type ClusterNode, nameOfNode } from '../cluster/model/topology.ts';
 import type { Setup, SetupPart } from '../cluster/settings/setup.ts';
-import { joinText, orWithFlag } from '../core/advice.ts';
+import { orWithFlag } from '../core/advice.ts';
 import { TribError } from '../core/errors.ts';
+import { joinText, say } from '../core/text.ts';
 import { refTo } from '../plan/plan.ts';
 import { parseAclList } from '../protocol/text/acl-rules.ts';
-import { byAddress } from '../protocol/text/addresses.ts';
+import { byAddress, mention } from '../protocol/text/addresses.ts';
 import { canonicalName } from '../protocol/text/directives.ts';
 import { versionOf } from '../protocol/text/server-replies.ts';
 import { configGets } from './ask-settings.ts';
@@ -120,7 +121,7 @@ export async function requireSetups(
 ): Promise<Setup[]> {
   const { setups, unknown, isDenied } = await surveySetups(pool, nodes, parts);
   if (unknown.length === 0) return setups;
-  const lines = unknown.map(({ node, reason }) => `Cannot read ${node}: ${reason}`);
+  const lines = unknown.map(({ node, reason }) => say`Cannot read ${mention(node)}: ${reason}`);
   const remedy = isDenied
     ? 'Check the password and the rights of the user there.'
     : 'These nodes must answer first, or the nodes would differ afterwards.';

@@ -10,7 +10,8 @@ import type { ClientPool } from '../client/pool.ts';
 import type { NodeView } from '../cluster/model/topology.ts';
 import { inspect, redisCli } from '../cluster/remedies/remedy.ts';
 import type { Remedy } from '../core/advice.ts';
-import { formatAddress, isLoopback } from '../protocol/text/addresses.ts';
+import { say } from '../core/text.ts';
+import { isLoopback, mention } from '../protocol/text/addresses.ts';
 import { isRoutable } from '../protocol/text/ips.ts';
 import { askNetwork } from './peer-address.ts';
 
@@ -63,7 +64,7 @@ export async function findSidecar(
     remedies: [
       ...unannounced.map(({ member, reachedIp }) =>
         inspect(
-          `Let ${formatAddress(member.address)} announce its own address`,
+          say`Let ${mention(member.address)} announce its own address`,
           redisCli(member, 'config', 'set', 'cluster-announce-ip', isRoutable(reachedIp) ? reachedIp : 'IP'),
         ),
       ),

@@ -4,11 +4,13 @@ import { type Command, ReplyError } from '../client/command.ts';
 import type { NodeClient } from '../client/node-client.ts';
 import type { ClientPool } from '../client/pool.ts';
 import { type ClusterNode, nameOfNode, slotHolders, type Topology } from '../cluster/model/topology.ts';
-import { advice, say } from '../core/advice.ts';
+import { advice } from '../core/advice.ts';
 import { type Clock, delay } from '../core/clock.ts';
 import { TribError } from '../core/errors.ts';
+import { say } from '../core/text.ts';
 import { SLOT_COUNT } from '../protocol/slots/key-slot.ts';
 import type { SlotRange } from '../protocol/slots/slot-set.ts';
+import { mention } from '../protocol/text/addresses.ts';
 import { hasBug } from '../protocol/text/releases.ts';
 import { isUnknownCommand, versionFrom } from '../protocol/text/server-replies.ts';
 import { parseSlotStats, type SlotCounters, settingForLoad } from '../protocol/text/slot-stats.ts';
@@ -101,15 +103,19 @@ export async function measureLoad(
 function withoutCounters(node: ClusterNode, needed: keyof SlotLoad, missing: NoCounters): TribError {
   const name = nameOfNode(node);
   if (missing.why === 'unsupported' || node.view === undefined) {
-    return new TribError('failed', `${name} cannot report the load of its slots (CLUSTER SLOT-STATS).`, {
-      reason: 'incompatible',
-      hint: 'This requires Valkey 8.0 or Redis 8.2.',
-    });
+    return new TribError(
+      'failed',
+      say`${mention(name)} cannot report the load of its slots (CLUSTER SLOT-STATS).`,
+      {
+        reason: 'incompatible',
+        hint: 'This requires Valkey 8.0 or Redis 8.2.',
+      },
+    );
   }
   const value = settingForLoad(versionFrom(node.view), missing.countsMemory);
   return new TribError(
     'failed',
-    `${name} does not count the ${needed === 'cpu' ? 'load' : 'traffic'} of its slots.`,
+    say`${mention(name)} does not count the ${needed === 'cpu' ? 'load' : 'traffic'} of its slots.`,
     {
       reason: 'incompatible',
       hint: hasBug(versionFrom(node.view), 'crashes-with-slot-stats')

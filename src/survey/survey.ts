@@ -9,12 +9,13 @@ import { Discovery } from '../cluster/model/discovery.ts';
 import { knownAddresses, mergeViews } from '../cluster/model/merge.ts';
 import { isAlone } from '../cluster/model/node-state.ts';
 import { hasAddress, lineIn, type NodeView, type Silence, type Topology } from '../cluster/model/topology.ts';
-import { distinctAdvice, type Hint, joinText } from '../core/advice.ts';
+import { distinctAdvice, type Hint } from '../core/advice.ts';
 import { filterAsync } from '../core/collections.ts';
 import { messageOf, TribError } from '../core/errors.ts';
 import { shortId } from '../core/short-id.ts';
+import { joinText, say } from '../core/text.ts';
 import { refuseSameIds } from '../plan/same-ids.ts';
-import { type Address, formatAddress, sameAddress } from '../protocol/text/addresses.ts';
+import { type Address, formatAddress, mention, sameAddress } from '../protocol/text/addresses.ts';
 import { NodesParser } from '../protocol/text/many-nodes.ts';
 import { type ServerVersion, serverHas, versionFrom } from '../protocol/text/server-replies.ts';
 import { ipsOf, notTogether, OnlyBalancer, recordsOf, SharedAddress } from './addresses.ts';
@@ -166,10 +167,10 @@ function refuseClones(
     const twin = given.slice(0, index).find(({ id }) => id === view.id);
     const clone = [twin, first].find((other) => other !== undefined && areOfClones(other, view));
     if (clone === undefined || !(directory.detours.has(view.id) || directory.detours.has(clone.id))) continue;
-    const names = `${formatAddress(clone.address)} and ${formatAddress(view.address)}`;
+    const names = say`${mention(clone.address)} and ${mention(view.address)}`;
     throw new TribError(
       'usage',
-      `${names} belong to two clusters with the same node IDs: one is a copy of the other.`,
+      say`${names} belong to two clusters with the same node IDs: one is a copy of the other.`,
       {
         hint: 'Check where these addresses lead, and list only nodes of one cluster.',
       },
@@ -284,7 +285,7 @@ async function askAll(
     for (const [index, address] of left) {
       answers[index] = await findNodeAt(pool, address, options).catch((error: unknown) => {
         if (error instanceof IsSentinel)
-          return { address, reason: error.message, refusal: 'not-clustered' as const };
+          return { address, reason: error.text, refusal: 'not-clustered' as const };
         const silence = silenceOf(address, error);
         if (silence.refusal === 'denied' && options.reportDenied !== true) throw error;
         return silence;

@@ -3,13 +3,13 @@
  * hours. Changes nothing.
  */
 
-import { joinText } from '../core/advice.ts';
 import { counted } from '../core/counted.ts';
 import { roughly } from '../core/duration.ts';
 import { TribError } from '../core/errors.ts';
 import { keyLines } from '../core/key-lines.ts';
+import { joinText, say } from '../core/text.ts';
 import { type TribEvent, warning } from '../events/events.ts';
-import { formatAddress } from '../protocol/text/addresses.ts';
+import { mention } from '../protocol/text/addresses.ts';
 import { infoVolatileKeys } from '../protocol/text/info.ts';
 import { clockToleranceMs } from '../transfer/clock-warnings.ts';
 import { sumByDatabase } from '../transfer/live/from-db.ts';
@@ -39,12 +39,14 @@ export async function planCutover(ends: Ends, retry: Retry): Promise<TribEvent[]
     .filter(({ isMaster }) => !isMaster)
     .map(
       ({ node, reason }) =>
-        `The cutover cannot lock the replica ${formatAddress(node)}, and will not wait for it. ${reason}`,
+        say`The cutover cannot lock the replica ${mention(node)}, and will not wait for it. ${reason}`,
     );
   if (uncopied !== undefined)
     warnings.push(`The cutover will also stop the writes to keys that are not copied: ${uncopied}.`);
   if (ends.source.realDatabases.length === 0)
-    warnings.push('The source has no keys. Check that --from names the server that your applications use.');
+    warnings.push(
+      say`The source has no keys. Check that --from names the server that your applications use.`,
+    );
   return [...warnings.map(warning), ...(await lock.foresee())];
 }
 
@@ -52,7 +54,7 @@ export async function planCutover(ends: Ends, retry: Retry): Promise<TribEvent[]
 export function refuseMasters(unlockable: readonly Unlockable[]): void {
   const master = unlockable.find(({ isMaster }) => isMaster);
   if (master === undefined) return;
-  const message = `The cutover cannot lock the master ${formatAddress(master.node)}. ${master.reason}`;
+  const message = say`The cutover cannot lock the master ${mention(master.node)}. ${master.reason}`;
   throw new TribError(master.error?.code ?? 'failed', message, {
     hint: `${nothingStopped} A cutover needs CONFIG GET, CONFIG SET, CLIENT PAUSE and CLIENT UNPAUSE on the source.`,
   });

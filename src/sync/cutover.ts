@@ -9,8 +9,9 @@ import { within } from '../core/clock.ts';
 import { sumOf } from '../core/collections.ts';
 import { formatDuration } from '../core/duration.ts';
 import { TribError } from '../core/errors.ts';
+import { joinText, say, type Text } from '../core/text.ts';
 import { warning } from '../events/events.ts';
-import { formatAddress } from '../protocol/text/addresses.ts';
+import { mention } from '../protocol/text/addresses.ts';
 import { infoVolatileKeys } from '../protocol/text/info.ts';
 import { clockToleranceMs } from '../transfer/clock-warnings.ts';
 import { idOfKey } from '../transfer/live/scope.ts';
@@ -37,11 +38,11 @@ export async function cutOver(
   const { clock, emit } = context;
   const { source, target } = syncer.ends;
   const lock = new SourceLock(source);
-  const warn = (message: string): void => emit(warning(message));
+  const warn = (message: Text): void => emit(warning(message));
   const endPause = async (): Promise<void> => {
     for (const { node, reason } of await lock.endPause())
       warn(
-        `Writes to ${formatAddress(node)} may wait for ${formatDuration(timeoutMs)} before they are refused. ${reason}`,
+        say`Writes to ${mention(node)} may wait for ${formatDuration(timeoutMs)} before they are refused. ${reason}`,
       );
   };
   // The cutover of other keys may have locked it.
@@ -99,7 +100,7 @@ export async function cutOver(
   syncer.saveCutover('done');
   const [replicas] = await Promise.all([lock.unlockedReplicas, endPause()]);
   for (const { node, reason } of replicas)
-    warn(`${formatAddress(node)} will accept writes if it becomes a master. ${reason}`);
+    warn(say`${mention(node)} will accept writes if it becomes a master. ${reason}`);
   await lock.save(context);
   if (uncopied !== undefined)
     warn(`The source now also refuses writes to keys that this sync has not copied: ${uncopied}.`);
@@ -134,12 +135,15 @@ function watchCopies(syncer: Syncer): Map<string, KeyName> {
 }
 
 /** Releases the source, and says so. */
-export async function giveUp(lock: SourceLock, syncer: Syncer, context: StepContext): Promise<string> {
+export async function giveUp(lock: SourceLock, syncer: Syncer, context: StepContext): Promise<Text> {
   const failures = await lock.release(context);
   const heading = 'There was no cutover: keep your applications on the source.';
   if (failures.length > 0 && syncer.cutover === 'begun') {
-    const names = failures.map(({ node }) => formatAddress(node)).join(', ');
-    return `${heading} ${names} may still refuse writes: run the command with --release instead of --cutover.`;
+    const names = joinText(
+      failures.map(({ node }) => mention(node)),
+      ', ',
+    );
+    return say`${heading} ${names} may still refuse writes: run the command with --release instead of --cutover.`;
   }
   syncer.saveCutover(undefined);
   const state =

@@ -1,10 +1,11 @@
 /** Connects to the source and the target of a sync or a comparison. */
 
 import type { Context } from '../context/context.ts';
-import { hintText, sentences } from '../core/advice.ts';
+import { hintText } from '../core/advice.ts';
 import { TribError } from '../core/errors.ts';
 import type { Selection } from '../core/selection.ts';
-import { type Address, formatAddress } from '../protocol/text/addresses.ts';
+import { say, sentences } from '../core/text.ts';
+import { type Address, formatAddress, mention } from '../protocol/text/addresses.ts';
 import { runIdOf } from '../protocol/text/history.ts';
 import { OnlyBalancer } from '../survey/addresses.ts';
 import { lackingDatabases } from '../survey/databases.ts';
@@ -121,14 +122,10 @@ function refuseSame(source: DataSet, target: DataSet): void {
     ({ info }) => runIdOf(info) !== undefined && runIds.includes(runIdOf(info)),
   );
   if (shared === undefined) return;
-  throw new TribError(
-    'unsafe',
-    `The source is the target: ${formatAddress(shared.address)} belongs to both.`,
-    {
-      reason: 'source-is-target',
-      hint: 'Name another cluster or server in --from.',
-    },
-  );
+  throw new TribError('unsafe', say`The source is the target: ${mention(shared.address)} belongs to both.`, {
+    reason: 'source-is-target',
+    hint: say`Name another cluster or server in --from.`,
+  });
 }
 
 async function refuseLackingDatabase(source: DataSet, context: Context): Promise<void> {

@@ -9,7 +9,8 @@ import type { Peer } from '../client/peer.ts';
 import { readStream } from '../client/replication-link.ts';
 import { within } from '../core/clock.ts';
 import { type Attempt, growing, poll } from '../core/poll.ts';
-import { formatAddress } from '../protocol/text/addresses.ts';
+import { say } from '../core/text.ts';
+import { formatAddress, mention } from '../protocol/text/addresses.ts';
 import { runIdOf } from '../protocol/text/history.ts';
 import { type InfoFields, infoNumber } from '../protocol/text/info.ts';
 import type { KeyPositions } from '../survey/command-keys.ts';
@@ -110,7 +111,7 @@ export class Feed {
     await readStream(client, {
       ...{ ...this.position, clock: pool.clock, signal },
       onStart: (continued) => {
-        if (continued !== id) throw new NotNow(`${formatAddress(node.address)} has failed over.`);
+        if (continued !== id) throw new NotNow(say`${mention(node.address)} has failed over.`);
         this.#avoidedUntilMs.delete(formatAddress(node.address));
         this.position = { ...this.position, id };
         this.node = node;

@@ -4,8 +4,9 @@ import { NotNow } from '../client/command.ts';
 import type { Peer } from '../client/peer.ts';
 import { createBacklog } from '../client/replication-link.ts';
 import { type Attempt, growing, poll } from '../core/poll.ts';
+import { say, type Text } from '../core/text.ts';
 import type { SlotSet } from '../protocol/slots/slot-set.ts';
-import { formatAddress } from '../protocol/text/addresses.ts';
+import { mention } from '../protocol/text/addresses.ts';
 import { cutOf } from '../protocol/text/history.ts';
 import type { DataSet } from '../transfer/live/data-set.ts';
 import { closedSlots, hasBacklog, type Position, type Shard, slotsInDoubt } from '../transfer/live/shard.ts';
@@ -18,7 +19,7 @@ import { hasWrites } from './target.ts';
 
 interface FeedListener extends WriteListener {
   /** Any key in these slots may differ. `reason` is undefined for the first copy. */
-  onGap(slots: SlotSet, reason: string | undefined): void;
+  onGap(slots: SlotSet, reason: Text | undefined): void;
   /** The source has other processes or streams than these. Throws to stop the sync. */
   readonly onReplaced?: ((states: readonly FeedState[]) => Promise<void>) | undefined;
 }
@@ -78,7 +79,7 @@ export class Feeds {
     if (feed === undefined || shard === undefined) return;
     throw (
       (feed.node === undefined && feed.failure) ||
-      new NotNow(`The replication stream of ${formatAddress(shard.address)} is behind.`)
+      new NotNow(say`The replication stream of ${mention(shard.address)} is behind.`)
     );
   }
 
@@ -161,15 +162,15 @@ function hasReached({ node, position }: Feed, shard: Shard): boolean {
   return node !== undefined && position.id === shard.position.id && position.offset >= shard.position.offset;
 }
 
-function reasonOf(ended: readonly Feed[], shards: readonly Shard[]): string {
+function reasonOf(ended: readonly Feed[], shards: readonly Shard[]): Text {
   if (ended.length === 0) return 'The source has another shard';
   const idle = shards.find((one) =>
     ended.some((feed) => !feed.shard && hasWrites(one, markOfFeed(feed.state))),
   );
   if (idle !== undefined && cutOf(idle.info) === undefined)
-    return `${formatAddress(idle.address)} has freed its unused backlog (repl-backlog-ttl)`;
+    return say`${mention(idle.address)} has freed its unused backlog (repl-backlog-ttl)`;
   const shard = ended.find(({ isLost }) => isLost)?.shard;
   if (shard === undefined)
     return 'No master of the source continues the replication stream that trib followed';
-  return `The backlog of ${formatAddress(shard.address)} (repl-backlog-size) no longer has the writes that trib missed`;
+  return say`The backlog of ${mention(shard.address)} (repl-backlog-size) no longer has the writes that trib missed`;
 }

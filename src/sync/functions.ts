@@ -5,7 +5,8 @@ import { NotNow, ReplyError, withoutArguments } from '../client/command.ts';
 import type { Peer } from '../client/peer.ts';
 import { withFlag } from '../core/advice.ts';
 import { TribError } from '../core/errors.ts';
-import { formatAddress } from '../protocol/text/addresses.ts';
+import { say, type Text } from '../core/text.ts';
+import { mention } from '../protocol/text/addresses.ts';
 import { librariesOf } from '../survey/libraries.ts';
 import type { DataSet } from '../transfer/live/data-set.ts';
 import type { Ends } from './ends.ts';
@@ -93,14 +94,10 @@ export function refuseLibraries(names: readonly string[]): void {
  * Adds the libraries of the source to `own` before it calls `beforeWrite`. Returns a sentence for each library that it
  * cannot copy. Throws a TribError.
  */
-export async function copyLibraries(
-  ends: Ends,
-  own: Set<string>,
-  beforeWrite: () => void,
-): Promise<string[]> {
+export async function copyLibraries(ends: Ends, own: Set<string>, beforeWrite: () => void): Promise<Text[]> {
   const all = await librariesOn(ends.source);
   const wanted = merged(all);
-  const problems = new Map<string, string>();
+  const problems = new Map<string, Text>();
   for (const [name, code] of all.flatMap((libraries) => [...libraries]))
     if (code !== wanted.get(name))
       problems.set(name, `The function library ${name} differs between the masters of the source.`);
@@ -121,7 +118,7 @@ export async function copyLibraries(
     const [reply] = await ends.target.pool.at(node).pipeline([['FUNCTION', ...args]]);
     if (!(reply instanceof ReplyError)) continue;
     const reason = withoutArguments(reply);
-    const message = `${formatAddress(node.address)} refused the function library ${name}: ${reason}`;
+    const message = say`${mention(node.address)} refused the function library ${name}: ${reason}`;
     if (reply.isPassing) throw new NotNow(message);
     problems.set(name, message);
   }

@@ -1,11 +1,12 @@
 /** Compares a target that has keys with its source and the ledger, and decides whether a sync may write to it. */
 
 import type { Context } from '../context/context.ts';
-import { asState, type Hint, joinText, orWithFlag, say } from '../core/advice.ts';
+import { asState, type Hint, orWithFlag } from '../core/advice.ts';
 import { groupBy } from '../core/collections.ts';
 import { counted } from '../core/counted.ts';
 import { TribError } from '../core/errors.ts';
 import { withoutFullStop } from '../core/sentence.ts';
+import { joinText, say } from '../core/text.ts';
 import { warning } from '../events/events.ts';
 import type { SyncKeys } from '../plan/steps/sync-keys.ts';
 import { retryOn } from '../transfer/live/retry-unavailable.ts';

@@ -6,8 +6,9 @@ import { changesToRelease, isLocked, lockSettings } from '../cluster/settings/wr
 import { type Context, uninterruptible } from '../context/context.ts';
 import type { Clock } from '../core/clock.ts';
 import { TribError } from '../core/errors.ts';
+import { say } from '../core/text.ts';
 import { warning } from '../events/events.ts';
-import { type Address, formatAddress } from '../protocol/text/addresses.ts';
+import { type Address, mention } from '../protocol/text/addresses.ts';
 import { fieldsOf } from '../protocol/text/fields.ts';
 import { type InfoFields, infoCalls, parseInfo } from '../protocol/text/info.ts';
 import { hasTrait } from '../protocol/text/releases.ts';
@@ -105,8 +106,8 @@ export class Release {
       const reason = (await mayAddPassword(client, file ?? '').catch(ifFailed(true)))
         ? wouldAddPassword
         : await tryRewrite(client, () => untilAppendOnlyFile(client, uninterruptible(context)));
-      const message = `${formatAddress(client.address)} may refuse writes again after a restart, because its configuration file could not be rewritten. If ${file} has a min-replicas-to-write of a million or more, set ${changes} there.`;
-      if (reason !== undefined) context.emit(warning(`${message} ${reason}`));
+      const message = say`${mention(client.address)} may refuse writes again after a restart, because its configuration file could not be rewritten. If ${file ?? 'that file'} has a min-replicas-to-write of a million or more, set ${changes} there.`;
+      if (reason !== undefined) context.emit(warning(say`${message} ${reason}`));
     });
     await Promise.all(saving);
   }

@@ -1,9 +1,10 @@
 /** Remembers the keys and function libraries that the target cannot hold, until they change. Pure. */
 
-import { joinText, type Remedy, withFlag } from '../core/advice.ts';
+import { type Remedy, withFlag } from '../core/advice.ts';
 import { counted } from '../core/counted.ts';
 import { TribError } from '../core/errors.ts';
 import { keyLines } from '../core/key-lines.ts';
+import { detail, joinText, type Text } from '../core/text.ts';
 import { idOfKey, nameOfKey } from '../transfer/live/scope.ts';
 import type { KeyName } from '../transfer/write/entries.ts';
 
@@ -15,7 +16,7 @@ export class Obstacles {
   readonly #reasons = new Set<string>();
   readonly #warn: (message: string) => void;
   /** A sentence each. */
-  ofFunctions: readonly string[] = [];
+  ofFunctions: readonly Text[] = [];
 
   constructor(warn: (message: string) => void) {
     this.#warn = warn;
@@ -56,7 +57,10 @@ export class Obstacles {
       );
     }
     for (const reason of new Set(keys.map((key) => key.reason)))
-      lines.push(`  ${reason}:`, ...keyLines(keys.filter((key) => key.reason === reason).map(nameOfKey)));
+      lines.push(
+        detail(`${reason}:`),
+        ...keyLines(keys.filter((key) => key.reason === reason).map(nameOfKey)),
+      );
     if (lines.length > 0)
       throw new TribError('unsafe', joinText(lines), { reason: 'incompatible', hint: hints });
   }

@@ -6,6 +6,7 @@ import { orWithFlag } from '../core/advice.ts';
 import { anySignal } from '../core/any-signal.ts';
 import { delay, within } from '../core/clock.ts';
 import { TribError } from '../core/errors.ts';
+import { say } from '../core/text.ts';
 import { note, type TribEvent, warning, warningIfAccepted } from '../events/events.ts';
 import type { SyncProgress } from '../plan/reports.ts';
 import type { SyncKeys } from '../plan/steps/sync-keys.ts';
@@ -113,7 +114,7 @@ export class Sync {
     const { emit } = this.#context;
     const { refusal } = this.#watch;
     if (refusal !== undefined) {
-      const message = `trib cannot watch the target for writes of others, so it compares keys instead, which is slower and can miss the last moments. ${refusal}`;
+      const message = say`trib cannot watch the target for writes of others, so it compares keys instead, which is slower and can miss the last moments. ${refusal}`;
       emit(warning(message));
     }
     this.#isInspecting = needsInspection(this.#inspection.admission);

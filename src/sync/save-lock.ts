@@ -4,8 +4,9 @@ import { asFailure } from '../client/command.ts';
 import type { NodeClient } from '../client/node-client.ts';
 import { type Context, uninterruptible } from '../context/context.ts';
 import { shortList } from '../core/short-list.ts';
+import { say } from '../core/text.ts';
 import { note, type TribEvent, warning } from '../events/events.ts';
-import { formatAddress } from '../protocol/text/addresses.ts';
+import { formatAddress, mention } from '../protocol/text/addresses.ts';
 import { whyNoRewrite } from '../protocol/text/server-bugs.ts';
 import { untilAppendOnlyFile } from '../routines/append-only-file.ts';
 import { eventOfRisk, tryRewrite } from '../routines/rewrite-config.ts';
@@ -46,7 +47,9 @@ function forgetting(clients: readonly NodeClient[], reasons: readonly (string | 
       reasons[at] === reason ? formatAddress(address) : [],
     );
     const eventOf = reason === noFile ? note : warning;
-    return eventOf(`${shortList(names.sort())} will accept writes again after a restart. ${reason}`);
+    return eventOf(
+      say`${shortList(names.sort().map(mention))} will accept writes again after a restart. ${reason}`,
+    );
   });
 }
 

@@ -7,15 +7,16 @@ import type { Peer } from '../client/peer.ts';
 import { readSnapshot, type Snapshot } from '../client/snapshot.ts';
 import type { StepContext } from '../context/context.ts';
 import { allEnded } from '../core/all-ended.ts';
-import { messageOf, TribError } from '../core/errors.ts';
+import { TribError, textOfError } from '../core/errors.ts';
 import { withoutFullStop } from '../core/sentence.ts';
+import { say } from '../core/text.ts';
 import { note } from '../events/events.ts';
 import { RdbError } from '../protocol/rdb/errors.ts';
 import { isStream } from '../protocol/rdb/fingerprint.ts';
 import { type RdbKey, RdbScanner } from '../protocol/rdb/scanner.ts';
 import { keySlot } from '../protocol/slots/key-slot.ts';
 import { SlotSet } from '../protocol/slots/slot-set.ts';
-import { formatAddress } from '../protocol/text/addresses.ts';
+import { mention } from '../protocol/text/addresses.ts';
 import { versionOf } from '../protocol/text/server-replies.ts';
 import { maxDumpBytes } from '../transfer/live/read-keys.ts';
 import { closedSlots, positionIn, type Shard } from '../transfer/live/shard.ts';
@@ -130,8 +131,8 @@ async function* keysOf(
     yield keys;
   } catch (error) {
     if (!(error instanceof TribError || error instanceof RdbError)) throw error;
-    const reason = withoutFullStop(messageOf(error));
-    const message = `Copying with SCAN instead of the snapshot of ${formatAddress(node.address)}: ${reason}.`;
+    const reason = withoutFullStop(textOfError(error));
+    const message = say`Copying with SCAN instead of the snapshot of ${mention(node.address)}: ${reason}.`;
     if (!signal.aborted) emit(note(message));
     yield undefined;
   } finally {

@@ -8,11 +8,13 @@
 
 import { tmpdir } from 'node:os';
 import type { StepContext } from '../context/context.ts';
+import { adviceKey } from '../core/advice.ts';
 import { counted } from '../core/counted.ts';
 import { Interrupted } from '../core/errors.ts';
 import { outcomeIgnored } from '../core/expected-errors.ts';
 import { reasonOf } from '../core/file-errors.ts';
 import { poll } from '../core/poll.ts';
+import type { Text } from '../core/text.ts';
 import { note, warning } from '../events/events.ts';
 import type { SyncKeys } from '../plan/steps/sync-keys.ts';
 import { SlotSet } from '../protocol/slots/slot-set.ts';
@@ -426,8 +428,8 @@ export class Syncer {
     }
   }
 
-  #warn(message: string): void {
-    if (!this.#warnings.has(message)) this.#context.emit(warning(message));
-    this.#warnings.add(message);
+  #warn(message: Text): void {
+    if (!this.#warnings.has(adviceKey(message))) this.#context.emit(warning(message));
+    this.#warnings.add(adviceKey(message));
   }
 }

@@ -7,9 +7,10 @@ import { byteCount } from '../core/byte-count.ts';
 import { counted } from '../core/counted.ts';
 import { formatDuration } from '../core/duration.ts';
 import { poll } from '../core/poll.ts';
+import { say, type Text } from '../core/text.ts';
 import { note, warning } from '../events/events.ts';
 import type { SourceUsage } from '../plan/reports.ts';
-import { formatAddress } from '../protocol/text/addresses.ts';
+import { mention } from '../protocol/text/addresses.ts';
 import { infoNumber } from '../protocol/text/info.ts';
 import { usedKeyPositionsOn } from '../survey/each-node.ts';
 import { hasBacklog } from '../transfer/live/shard.ts';
@@ -47,7 +48,7 @@ export async function watchUsage(
   if (cost !== undefined)
     return emit(
       warning(
-        `trib did not watch the writes of the source, so it is unknown whether your applications will work on a cluster. ${cost} The sync itself needs that backlog, and checks the writes.`,
+        say`trib did not watch the writes of the source, so it is unknown whether your applications will work on a cluster. ${cost} The sync itself needs that backlog, and checks the writes.`,
       ),
     );
   const feeds = new Feeds(ends.source, [], {
@@ -63,7 +64,7 @@ export async function watchUsage(
     await feeds.catchUp();
   } catch (error) {
     if (!isTemporary(error)) throw error;
-    const message = `trib could not watch the writes of the source. ${error.message}`;
+    const message = say`trib could not watch the writes of the source. ${error.text}`;
     return emit(warning(message));
   } finally {
     feeds.close();
@@ -78,12 +79,12 @@ export async function watchUsage(
  * Undefined if the source has a backlog, or room for one. A server keeps a new one for an hour
  * (repl-backlog-ttl).
  */
-async function costOfBacklog({ source }: Ends): Promise<string | undefined> {
+async function costOfBacklog({ source }: Ends): Promise<Text | undefined> {
   for (const shard of source.shards.filter(({ info }) => !hasBacklog(info))) {
     const memory = memoryOf(await source.pool.at(shard).info('memory'));
     const bytes = infoNumber(shard.info, 'repl_backlog_size') ?? 0;
     if (memory.usedBytes + bytes > memory.limitBytes)
-      return `That needs a replication backlog of ${byteCount(bytes)}, which would take ${formatAddress(shard.address)} past its maxmemory, where it would ${effectOfLimit(memory)}.`;
+      return say`That needs a replication backlog of ${byteCount(bytes)}, which would take ${mention(shard.address)} past its maxmemory, where it would ${effectOfLimit(memory)}.`;
   }
   return undefined;
 }

@@ -1,7 +1,8 @@
 /** Says when the clocks of masters differ from each other or from ours: each lets keys expire by its own. Pure. */
 
 import { roughly } from '../core/duration.ts';
-import { type Address, formatAddress } from '../protocol/text/addresses.ts';
+import { say, type Text } from '../core/text.ts';
+import { type Address, mention } from '../protocol/text/addresses.ts';
 
 export interface ClockOffset {
   readonly address: Address;
@@ -15,20 +16,20 @@ export const clockToleranceMs = 1000;
 const ownToleranceMs = 10_000;
 
 /** `whose`: "the target". */
-export function clockWarnings(offsets: readonly ClockOffset[], whose: string): string[] {
+export function clockWarnings(offsets: readonly ClockOffset[], whose: string): Text[] {
   const known = inOrder(offsets);
   const [first, last] = [known[0], known.at(-1)];
   if (first === undefined || last === undefined) return [];
-  const warnings: string[] = [];
+  const warnings: Text[] = [];
   const spreadMs = last.aheadMs - first.aheadMs;
   if (spreadMs > clockToleranceMs)
     warnings.push(
-      `The clocks of the masters of ${whose} differ: keys expire ${roughly(spreadMs)} earlier on ${formatAddress(last.address)} than on ${formatAddress(first.address)}.`,
+      say`The clocks of the masters of ${whose} differ: keys expire ${roughly(spreadMs)} earlier on ${mention(last.address)} than on ${mention(first.address)}.`,
     );
   const { address, aheadMs } = last.aheadMs > -first.aheadMs ? last : first;
   if (Math.abs(aheadMs) > ownToleranceMs)
     warnings.push(
-      `The clock of ${formatAddress(address)} is ${roughly(Math.abs(aheadMs))} ${aheadMs > 0 ? 'ahead of' : 'behind'} that of this machine. Keys expire by the clock of their master.`,
+      say`The clock of ${mention(address)} is ${roughly(Math.abs(aheadMs))} ${aheadMs > 0 ? 'ahead of' : 'behind'} that of this machine. Keys expire by the clock of their master.`,
     );
   return warnings;
 }

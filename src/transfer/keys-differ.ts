@@ -3,10 +3,11 @@
  * for messages.
  */
 
-import { distinctAdvice, type Hint, joinText, type Text } from '../core/advice.ts';
+import { distinctAdvice, type Hint } from '../core/advice.ts';
 import { TribError } from '../core/errors.ts';
 import { escapeKey } from '../core/escape.ts';
 import { keyLines } from '../core/key-lines.ts';
+import { joinText, type Text, verbatim } from '../core/text.ts';
 import { type Address, formatAddress } from '../protocol/text/addresses.ts';
 
 /** Keys of a slot in one database. */
@@ -56,9 +57,7 @@ export function differOnTwoNodes(
   return new KeysDiffer(
     joinText([
       `*** Found ${names.length} key(s) in both source node and target node having different values.`,
-      `    Source node: ${formatAddress(source)}`,
-      `    Target node: ${formatAddress(target)}`,
-      '    Keys(s):',
+      verbatim(`Source node: ${formatAddress(source)}`, `Target node: ${formatAddress(target)}`, 'Keys(s):'),
       ...keyLines(names),
     ]),
     found,

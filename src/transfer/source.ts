@@ -6,10 +6,11 @@ import type { Peer } from '../client/peer.ts';
 import { ClientPool } from '../client/pool.ts';
 import { plainPortHint } from '../client/tls.ts';
 import type { OperationOptions } from '../context/options.ts';
-import { advice, type Hint, orWithFlag, type Remedy, say } from '../core/advice.ts';
+import { advice, type Hint, orWithFlag, type Remedy } from '../core/advice.ts';
 import { TribError } from '../core/errors.ts';
 import type { Selection } from '../core/selection.ts';
-import { type Address, formatAddress } from '../protocol/text/addresses.ts';
+import { say } from '../core/text.ts';
+import { type Address, formatAddress, mention } from '../protocol/text/addresses.ts';
 import { type DatabaseKeys, type InfoFields, infoDatabases } from '../protocol/text/info.ts';
 import { brandedVersion, isSentinelInfo } from '../protocol/text/server-replies.ts';
 import { findMasterNamed } from '../sentinel/find.ts';
@@ -50,7 +51,7 @@ export async function masterBehind(
     };
   }
   if (name === undefined) return { server };
-  throw new TribError('usage', `--from-master needs a Sentinel, and ${formatAddress(address)} is none.`);
+  throw new TribError('usage', say`--from-master needs a Sentinel, and ${mention(address)} is none.`);
 }
 
 /** Databases with keys, ascending. Throws a TribError: "usage" if the source is a cluster node, and others. */
@@ -69,14 +70,14 @@ export async function inspectSource(pool: ClientPool, source: Peer): Promise<Dat
 export async function refuseReplica(pool: ClientPool, source: Peer): Promise<void> {
   const info = await askSourceInfo(pool, source);
   if (info.get('role') !== 'slave' || info.get('slave_read_only') === '0') return;
-  const master = formatAddress({
+  const master = mention({
     host: info.get('master_host') ?? '',
     port: Number(info.get('master_port')),
   });
   throw new TribError(
     'usage',
-    `The source ${formatAddress(source.address)} is a read-only replica, which cannot send keys with MIGRATE.`,
-    { hint: `Import from its master with --from ${master}, or copy the keys with trib sync --once.` },
+    say`The source ${mention(source.address)} is a read-only replica, which cannot send keys with MIGRATE.`,
+    { hint: say`Import from its master with --from ${master}, or copy the keys with trib sync --once.` },
   );
 }
 
@@ -115,7 +116,7 @@ function withPasswordHint(error: unknown): never {
   if (error.reason !== 'password-missing') throw error;
   throw new TribError('auth', error.text, {
     cause: error,
-    hint: 'Set the password of the source with --from-pass, --from-askpass or TRIB_FROM_AUTH. If it belongs to an ACL user, add --from-user.',
+    hint: say`Set the password of the source with --from-pass, --from-askpass or TRIB_FROM_AUTH. If it belongs to an ACL user, add --from-user.`,
   });
 }
 
@@ -126,11 +127,11 @@ export async function newerSource(
   { fromDb, toDb }: Pick<Selection, 'fromDb' | 'toDb'>,
 ): Promise<TribError> {
   const describe = async (client: NodeClient) =>
-    `${brandedVersion(await client.info('server'))} (${formatAddress(client.address)})`;
-  const [from, to] = await Promise.all([source, target].map(describe));
+    say`${brandedVersion(await client.info('server'))} (${mention(client.address)})`;
+  const [from, to] = await Promise.all([describe(source), describe(target)]);
   const cluster = toDb ? `redis://${formatAddress(target.address)}/${toDb}` : 'HOST:PORT';
   const chosen = fromDb === undefined ? [] : ['--from-db', String(fromDb)];
-  return new TribError('unsafe', `${from} writes keys in a format that ${to} cannot read.`, {
+  return new TribError('unsafe', say`${from} writes keys in a format that ${to} cannot read.`, {
     reason: 'incompatible',
     hint: say`Run SAVE on the source, copy its RDB file to a folder, then run: ${advice`trib restore FOLDER ${cluster} ${chosen}`}`,
   });

@@ -5,7 +5,8 @@ import { lineWithAccess, textWithAccess } from '../../src/cli/access/advised-acc
 import { paintFor, plainPaint, printable, signsFor } from '../../src/cli/views/style.ts';
 import { notice } from '../../src/cli/views/terminal/text.ts';
 import { redisCli } from '../../src/cluster/remedies/remedy.ts';
-import { advice, say } from '../../src/core/advice.ts';
+import { advice } from '../../src/core/advice.ts';
+import { say } from '../../src/core/text.ts';
 import { moveCount } from '../helpers/programs/reshards.ts';
 import { outputOf, trib } from '../helpers/programs/run.ts';
 import { startCluster } from '../helpers/servers/clusters.ts';

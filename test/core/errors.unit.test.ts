@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import { advice, asAlternative, type Hint, say } from '../../src/core/advice.ts';
+import { advice, asAlternative, type Hint } from '../../src/core/advice.ts';
 import { TribError } from '../../src/core/errors.ts';
+import { say } from '../../src/core/text.ts';
 
 const nextOf = (hint: Hint) => new TribError('failed', 'It failed.', { hint }).next;
 

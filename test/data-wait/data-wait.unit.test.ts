@@ -2,11 +2,13 @@ import { setImmediate } from 'node:timers/promises';
 import { describe, expect, it } from 'vitest';
 import type { ClientPool } from '../../src/client/pool.ts';
 import { TribError } from '../../src/core/errors.ts';
+import type { Text } from '../../src/core/text.ts';
 import { VirtualClock } from '../../src/core/virtual-clock.ts';
 import { DataWait, joinLimit, type Limit, limitOf } from '../../src/data-wait/wait.ts';
 import type { TribEvent } from '../../src/events/events.ts';
 import { parseInfo } from '../../src/protocol/text/info.ts';
 import { idOf } from '../helpers/fakes/views.ts';
+import { plain } from '../helpers/programs/plain.ts';
 
 const node = { id: idOf(1), address: { host: '127.0.0.1', port: 7001 } };
 
@@ -49,7 +51,7 @@ describe('A wait for a save without a counter, which may take ten minutes and 10
 });
 
 describe('A wait for a condition', () => {
-  const giveUp = (reason: string) => new TribError('timeout', reason);
+  const giveUp = (reason: Text) => new TribError('timeout', reason);
   const noPause = () => 0;
 
   it.each([
@@ -76,6 +78,6 @@ describe('A wait for a condition', () => {
     const { events, wait } = waitFor(limitOf(undefined, 1000), fields, { saves: false });
     expect(await wait.isAlive(node)).toBe(true);
     wait.show('not yet');
-    expect(events).toEqual([{ type: 'waiting', missing: 1, example }]);
+    expect(plain(events)).toEqual([{ type: 'waiting', missing: 1, example }]);
   });
 });

@@ -1,4 +1,3 @@
-/** Code decides by the facts of an error, warning or finding, and never by a sentence that trib wrote. */
 import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import { reasons } from '../../src/core/reasons.ts';
@@ -115,6 +114,20 @@ it('finds no flag by the words of a hint', () => {
   expect(sources.flatMap(({ name, code }) => flagFindersIn(code).map((line) => `${name}: ${line}`))).toEqual(
     [],
   );
+});
+
+it('takes a text apart only in these places', () => {
+  const readers = sources.filter(({ code }) => /\b(?:linesOfText|wordsAndCommands)\b/.test(code));
+  expect(readers.map(({ name }) => name).sort(), 'Make what a view needs a part of the text').toEqual([
+    'cli/endings/terminal.ts',
+    'cli/views/long-lists.ts',
+    'cli/views/terminal/text.ts',
+    'core/render.ts',
+    'core/sentence.ts',
+    'core/text.ts',
+    'losses/evidence/stored-advice.ts',
+    'operations/watch/problems.ts',
+  ]);
 });
 
 it('gives each reason to some error', () => {

@@ -53,14 +53,3 @@ it('knows the bundled node by name only where it is detected or printed', () => 
     'survey/ask-node.ts',
   ]);
 });
-
-it('changes the words of a text only to show them, in these places', () => {
-  expect(filesWith(/\bmapWords\(/), 'Word the text for its reader where it arises').toEqual([
-    'cli/views/long-lists.ts',
-    'cli/views/pipe-view.ts',
-    'cli/views/shown-names.ts',
-    'core/advice.ts',
-    'core/render.ts',
-    'operations/watch/problems.ts',
-  ]);
-});

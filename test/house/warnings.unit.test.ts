@@ -1,10 +1,12 @@
 /** A warning about data or a password needs the flag that has accepted the risk, or the reason why trib cannot prevent it. */
+
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { TribError } from '../../src/core/errors.ts';
 import { unavoidableRisks } from '../../src/core/unavoidable.ts';
 import { warningIfAccepted } from '../../src/events/events.ts';
+import { plain } from '../helpers/programs/plain.ts';
 
 const root = join(import.meta.dirname, '../..');
 const ofData = /\b(?:los(?:e|es|t|s|ing)|password|overwrites?|discards?|come back|still have keys)\b/i;
@@ -61,7 +63,7 @@ it('that search sees a message in a constant', () => {
 it('a risk that no flag has accepted is an error', () => {
   const risk = new TribError('unsafe', 'Keys can be lost.');
   expect(() => warningIfAccepted(undefined, risk)).toThrow(risk);
-  expect(warningIfAccepted(true, risk)).toMatchObject({ severity: 'warning', message: risk.message });
+  expect(plain(warningIfAccepted(true, risk))).toMatchObject({ severity: 'warning', message: risk.message });
 });
 
 it.each(Object.values(unavoidableRisks))('the manual says once: %s', (sentence) => {

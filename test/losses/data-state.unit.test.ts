@@ -6,6 +6,7 @@ import { withLosses } from '../../src/engine/account/with-losses.ts';
 import { Observed } from '../../src/engine/outcome/observed.ts';
 import { doubtWarning, restartNote, type TribEvent, warning } from '../../src/events/events.ts';
 import type { Step } from '../../src/plan/plan.ts';
+import { plain } from '../helpers/programs/plain.ts';
 
 const sound = { type: 'accounted', sent: 9, found: 9, evicted: 0, leftOnSource: 0, missing: [] } as const;
 const foreign = { ...sound, unjournaledSlots: [{ first: 7, last: 7 }] };
@@ -42,7 +43,7 @@ describe('the state of the data', () => {
     ],
     ['unknown', 'a deletion of old copies', [started('delete-old-copies')], 'has not counted'],
   ])('is %s after %s', (state, _, events, words) => {
-    expect(observing(...events).dataState(undefined, undefined)).toMatchObject({
+    expect(plain(observing(...events).dataState(undefined, undefined))).toMatchObject({
       state,
       summary: expect.stringContaining(words),
     });
@@ -65,7 +66,7 @@ describe('the error of a plan', () => {
   it('has the reason of a loss, and each hint once', () => {
     const errors = ['Restore 1-20', 'Restore 1-2'].map((hint) => new TribError('failed', 'Lost.', { hint }));
     const { reason, node, remedies } = withLosses(stop, { errors, reason: 'keys-lost' }) as TribError;
-    expect([reason, node, remedies]).toEqual([
+    expect(plain([reason, node, remedies])).toEqual([
       'keys-lost',
       'a:1',
       [...stop.remedies, { text: 'Restore 1-2' }],

@@ -10,6 +10,7 @@ import {
 } from '../../src/losses/judge/missing-keys.ts';
 import { lossChance } from '../../src/losses/judge/samples.ts';
 import { removalsBetween, unknownRemovals } from '../../src/survey/removals.ts';
+import { plain } from '../helpers/programs/plain.ts';
 
 const of = (missing: number, asked = sampleSize) => ({ asked, missing });
 const busy = { counted: 50_000, isBound: false };
@@ -67,7 +68,7 @@ describe('Keys that vanish from a target which has acknowledged them', () => {
 });
 
 it('A doubt mentions no comparison if no key was left to compare with', () => {
-  expect(judged({ missing: 30, removals: busy }, { arrivals: of(30, 30), control: noShare })).toEqual({
+  expect(plain(judged({ missing: 30, removals: busy }, { arrivals: of(30, 30), control: noShare }))).toEqual({
     is: 'in doubt',
     why: 'trib cannot tell whether keys were lost: 30 of 30 sampled keys were not on B right after their arrival.',
   });

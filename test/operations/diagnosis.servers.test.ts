@@ -1,4 +1,5 @@
 import { expect, it, onTestFinished } from 'vitest';
+import { rendered } from '../../src/core/render.ts';
 import { fix } from '../../src/index.ts';
 import { watch } from '../../src/operations/watch/run.ts';
 import { startSentinel, type TestNode } from '../../src/testing/index.ts';
@@ -8,7 +9,7 @@ import { paused, problems, started } from './diagnosis.shared.ts';
 
 async function watchedOnce(seed: TestNode): Promise<string[]> {
   for await (const { findings } of watch({ seeds: [seed], intervalMs: 1000, checksFirst: true }))
-    return findings.filter(({ severity }) => severity !== 'note').map(({ message }) => message);
+    return findings.filter(({ severity }) => severity !== 'note').map(({ message }) => rendered(message));
   throw new Error('no state');
 }
 
@@ -31,7 +32,7 @@ it('the only state of watch --once has the open slot that check reports', async 
   await cluster.openSlot('key', other);
   const [found, watched] = await Promise.all([problems({ seeds: [other] }), watchedOnce(other)]);
   expect(found).toHaveLength(2);
-  expect(watched).toEqual(found.map(({ message }) => message));
+  expect(watched).toEqual(found.map(({ message }) => rendered(message)));
 });
 
 it('check advises --search-multiple-owners for keys that a promoted replica has of another slot', async () => {

@@ -21,6 +21,7 @@ import type { KeyReport } from '../../src/plan/key-reports.ts';
 import { parseClients } from '../../src/protocol/text/client-list.ts';
 import { parseCommandLog } from '../../src/protocol/text/command-log.ts';
 import { parseInfo } from '../../src/protocol/text/info.ts';
+import { plain } from '../helpers/programs/plain.ts';
 
 const times = <T>(length: number, make: (index: number) => T): T[] =>
   Array.from({ length }, (_, index) => make(index));
@@ -185,14 +186,14 @@ it.each([topLines, slowlogLines, clientsLines, hottestLines])(
 it('keys --hottest names the right that it lacks', async () => {
   const client = { pipeline: async () => [new ReplyError('NOPERM')], info: async () => new Map() };
   const master = { address: { host: 'a', port: 1 }, view: {} };
-  expect((await chooseMethod({ at: () => client } as never, [master as never])).obstacle).toContain(
+  expect(plain((await chooseMethod({ at: () => client } as never, [master as never])).obstacle)).toContain(
     '+hotkeys',
   );
 });
 
 it('keys --hottest does not call a master left out whose key it shows', () => {
   const unavailable = ['a', 'b'].map((node) => ({ node, reason: 'Why.' }));
-  expect(warningsAbout(unavailable, [{ master: 'a' }] as never)).toMatchObject([
+  expect(plain(warningsAbout(unavailable, [{ master: 'a' }] as never))).toMatchObject([
     { message: 'The keys of a are ranked only by bytes. Why.' },
     { message: 'b is left out. Why.' },
   ]);

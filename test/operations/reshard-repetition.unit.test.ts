@@ -21,6 +21,7 @@ import { tempDir } from '../helpers/data/temp-dirs.ts';
 import { changed, move, range, ref } from '../helpers/fakes/plans.ts';
 import { testPool } from '../helpers/fakes/step-context.ts';
 import { clusterOf, idOf, mastersWith, threeAndThree, threeMasters } from '../helpers/fakes/views.ts';
+import { plain } from '../helpers/programs/plain.ts';
 import { request } from './plans/reshard.shared.ts';
 
 const before = clusterOf(threeMasters);
@@ -155,7 +156,7 @@ describe('A repeated command', () => {
 
   it('replaces a plan that no longer fits, unless a new one would do the work twice', async () => {
     const { answer, file } = saved(reshard);
-    expect(await answer({}, elsewhere)).toEqual({
+    expect(plain(await answer({}, elsewhere))).toEqual({
       is: 'first-run',
       warning: expect.stringMatching(/^There is an unfinished reshard.*This run makes a new plan\.$/),
       replaces: file,
@@ -188,7 +189,7 @@ describe('A repeated command', () => {
       ...drain.steps,
     ]);
     const barred = clusterOf(changed(threeAndThree, { number: 4, replicaOf: 1, flags: 'nofailover' }));
-    expect(await saved(plan, 30).answer({}, barred)).toEqual({
+    expect(plain(await saved(plan, 30).answer({}, barred))).toEqual({
       is: 'first-run',
       warning: expect.any(String),
     });

@@ -22,6 +22,7 @@ import { startCluster, type TestCluster } from '../../src/testing/index.ts';
 import { withChecksum } from '../helpers/data/rdb-file.ts';
 import { tempDir } from '../helpers/data/temp-dirs.ts';
 import { eventsOf, expectRejection } from '../helpers/programs/events-of.ts';
+import { plain } from '../helpers/programs/plain.ts';
 import { trib } from '../helpers/programs/run.ts';
 
 let cluster: TestCluster;
@@ -162,7 +163,7 @@ describe('A backup of redis-cli', () => {
     await expectRefusal(text);
     expect((await restored({ partial: true })).warnings).toContain(text);
     expect(await contents()).toEqual({ b: 'new' });
-    expect(await verified({ partial: true })).toMatchObject({
+    expect(plain(await verified({ partial: true }))).toMatchObject({
       warnings: expect.stringContaining(text),
       result: { differenceCount: 0 },
     });

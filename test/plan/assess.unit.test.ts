@@ -16,6 +16,7 @@ import {
   topologyOf,
   viewOf,
 } from '../helpers/fakes/views.ts';
+import { plain } from '../helpers/programs/plain.ts';
 
 const before = clusterOf(threeMasters);
 const reshard = planReshard(before, {
@@ -41,24 +42,26 @@ describe('A resumed reshard', () => {
   });
 
   it('is stale if a slot has moved elsewhere', () => {
-    expect(whyStale(reshard, withSlots('0-5460', '5462-10922', '5461 10923-16383'))).toEqual([
+    expect(plain(whyStale(reshard, withSlots('0-5460', '5462-10922', '5461 10923-16383')))).toEqual([
       'Slots 5461 belong to 127.0.0.1:7003 now.',
     ]);
   });
 
   it('is stale if an end is gone or no longer a master', () => {
     const alone = topologyOf([viewOf(1, threeMasters), viewOf(3, threeMasters)]);
-    expect(whyStale(reshard, alone)[0]).toContain('no longer answers at 127.0.0.1:7002');
+    expect(plain(whyStale(reshard, alone)[0])).toContain('no longer answers at 127.0.0.1:7002');
     const demoted = clusterOf([
       { number: 1, replicaOf: 3 },
       { number: 2, slots: '5461-10922' },
       { number: 3, slots: '0-5460 10923-16383' },
     ]);
-    expect(whyStale(reshard, demoted)).toContain('127.0.0.1:7001 is no longer a master.');
+    expect(plain(whyStale(reshard, demoted))).toContain('127.0.0.1:7001 is no longer a master.');
   });
 
   it('is stale if the cluster has a problem', () => {
-    expect(whyStale(reshard, withSlots('0-5000', '5461-10922'))[0]).toContain('460 slots have no master');
+    expect(plain(whyStale(reshard, withSlots('0-5000', '5461-10922'))[0])).toContain(
+      '460 slots have no master',
+    );
   });
 });
 
@@ -88,11 +91,15 @@ describe('A resumed creation', () => {
           viewOf(member.number, member.number === number ? [{ ...member, ...change }, ...company] : [member]),
         ),
       );
-    expect(whyStale(create, spoil(2, { slots: '0' }))[0]).toContain('Slots 0 belong to 127.0.0.1:7002 now');
-    expect(whyStale(create, spoil(5, {}, [{ number: 9 }]))[0]).toContain(
+    expect(plain(whyStale(create, spoil(2, { slots: '0' }))[0])).toContain(
+      'Slots 0 belong to 127.0.0.1:7002 now',
+    );
+    expect(plain(whyStale(create, spoil(5, {}, [{ number: 9 }]))[0])).toContain(
       '127.0.0.1:7009 has joined the nodes, but is not in the plan',
     );
-    expect(whyStale(create, spoil(4, { replicaOf: 2 }))[0]).toContain('is a replica of another master now');
+    expect(plain(whyStale(create, spoil(4, { replicaOf: 2 }))[0])).toContain(
+      'is a replica of another master now',
+    );
     const full = topologyOf(fresh.map((member) => viewOf(member.number, [member], { keyCount: 1 })));
     expect(whyStale(create, full).map(rendered).join()).toContain('127.0.0.1:7004 contains 1 key now');
   });

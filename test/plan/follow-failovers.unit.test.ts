@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { Topology } from '../../src/cluster/model/topology.ts';
+import { rendered } from '../../src/core/render.ts';
 import { planDelNode } from '../../src/operations/del-node/plan.ts';
 import { planDrain } from '../../src/operations/drain/plan.ts';
 import { planReplaceNode } from '../../src/operations/replace-node/plan.ts';
@@ -9,12 +10,13 @@ import { defaultMoveOptions, describeStep, type Plan } from '../../src/plan/plan
 import { parsePlan, serialisePlan } from '../../src/plan/plan-file.ts';
 import { withShards } from '../../src/plan/shards.ts';
 import { clusterOf, idOf, type Member, threeAndThree, topologyOf, viewOf } from '../helpers/fakes/views.ts';
+import { plain } from '../helpers/programs/plain.ts';
 
 const before = clusterOf(threeAndThree);
 const options = defaultMoveOptions;
 const kept = (plan: Plan): Plan => parsePlan(serialisePlan(withShards(plan, before)));
 const inWords = (plan: Plan): string[] =>
-  plan.steps.map((step) => describeStep(step).replaceAll('127.0.0.1:', ''));
+  plan.steps.map((step) => rendered(describeStep(step)).replaceAll('127.0.0.1:', ''));
 
 /** Members flagged "fail" do not answer. */
 const now = (...members: Member[]): Topology =>
@@ -59,7 +61,7 @@ describe('A plan after failovers', () => {
       ...others,
     );
     expect(followFailovers(drain, topology).steps).toEqual(drain.steps);
-    expect(whyStale(drain, topology)[0]).toContain('no longer answers at 127.0.0.1:7001');
+    expect(plain(whyStale(drain, topology)[0])).toContain('no longer answers at 127.0.0.1:7001');
   });
 
   it('does not treat the master that a drained one follows as its successor', () => {
@@ -98,7 +100,7 @@ describe('A plan after failovers', () => {
 
   it('refuses to remove a replica that has become a master', () => {
     const leaving = kept(planDelNode(before, { nodeId: idOf(4), drain: false, options }));
-    expect(whyStale(followFailovers(leaving, died), died)).toEqual([
+    expect(plain(whyStale(followFailovers(leaving, died), died))).toEqual([
       '127.0.0.1:7004 has 5461 slots now. Before it can leave, give it a replica and use trib failover, or move them to other masters with trib del-node --drain.',
     ]);
   });

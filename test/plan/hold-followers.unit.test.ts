@@ -3,6 +3,7 @@ import { planReshard } from '../../src/operations/reshard/plan.ts';
 import { inPieces, newFollowers, withHeldFollowers } from '../../src/plan/hold-followers.ts';
 import { defaultMoveOptions, describeStep, type Plan } from '../../src/plan/plan.ts';
 import { clusterOf, idOf, threeAndThree } from '../helpers/fakes/views.ts';
+import { plain } from '../helpers/programs/plain.ts';
 
 const cluster = clusterOf(threeAndThree);
 const giving = (slots: number): Plan =>
@@ -18,7 +19,7 @@ describe('Nodes that become replicas in another shard', () => {
   it('are barred from elections from before the first move until after the last', () => {
     const plan = giving(5462);
     const held = withHeldFollowers(plan, newFollowers(plan, cluster));
-    expect(held.steps.map(describeStep)).toEqual([
+    expect(plain(held.steps.map(describeStep))).toEqual([
       'set cluster-replica-no-failover of 127.0.0.1:7002, 127.0.0.1:7005 to yes temporarily, so that no replica is elected without its data',
       'move slots 5461-10922 from 127.0.0.1:7002 to 127.0.0.1:7001',
       'set cluster-replica-no-failover of 127.0.0.1:7002, 127.0.0.1:7005 back to no; a replica must be in sync first',

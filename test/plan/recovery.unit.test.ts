@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { NodeView, Silence, Topology } from '../../src/cluster/model/topology.ts';
+import { rendered } from '../../src/core/render.ts';
 import { planFailover } from '../../src/operations/failover/plan.ts';
 import { planFix } from '../../src/operations/fix/plan.ts';
 import { refuseEscalation } from '../../src/operations/fix/plan-scope.ts';
@@ -18,6 +19,7 @@ import {
   type ViewOptions,
   viewOf,
 } from '../helpers/fakes/views.ts';
+import { plain } from '../helpers/programs/plain.ts';
 import { wordsOfLine } from '../helpers/programs/printed-commands.ts';
 
 const short = (text: string): string => text.replaceAll('127.0.0.1:700', 'N');
@@ -27,7 +29,8 @@ const repair = (topology: Topology): Plan =>
     { keys: new Map() },
     { searchOwners: false, withUnreachable: true, options: defaultMoveOptions },
   );
-const stepsOf = (topology: Topology): string[] => repair(topology).steps.map(describeStep).map(short);
+const stepsOf = (topology: Topology): string[] =>
+  repair(topology).steps.map(describeStep).map(rendered).map(short);
 const lossOf = (plan: Plan, topology: Topology) => findDataLoss(plan, topology).map(({ keys }) => keys);
 
 /** The commands that check advises for errors, and the actions of remedies without one. */
@@ -209,7 +212,7 @@ describe('a replica that may be far behind its dead master', () => {
       discards: expect.stringContaining(loss),
     });
     for (const plan of [repair(topology), takeover(topology)])
-      expect(findDataLoss(plan, topology)).toMatchObject([
+      expect(plain(findDataLoss(plan, topology))).toMatchObject([
         { oldCopy: { writes: expect.stringContaining(loss) } },
       ]);
   });

@@ -1,6 +1,7 @@
 /**
  * The set-ups in which the guards of shared data files must fire, and those in which they must stay silent.
  */
+
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { findSharedFiles, withVolumes } from '../../src/cluster/checks/data-files.ts';
 import type { ClusterNode, Topology } from '../../src/cluster/model/topology.ts';
@@ -16,6 +17,7 @@ import { emptyFiles } from '../../src/steps/empty-files.ts';
 import { scriptedServer } from '../helpers/fakes/scripted-server.ts';
 import { stepContext, testPool } from '../helpers/fakes/step-context.ts';
 import { clusterOf, idOf, threeMasters, viewOf } from '../helpers/fakes/views.ts';
+import { plain } from '../helpers/programs/plain.ts';
 
 /**
  * The settings of node `n`, with its IP in the cluster and its process ID. "CONFIG: denied" hides the
@@ -147,7 +149,7 @@ describe.each<[string, 'separate' | 'unknown' | 'shared', SetUp, OperationOption
     );
     const left = { message: expect.stringMatching(/was not emptied.*--separate-volumes would empty/) };
     // Nodes with separate append only files can still share their RDB file.
-    const ofAof = events.filter((event) => !JSON.stringify(event).includes('The RDB file'));
+    const ofAof = plain(events).filter((event) => !JSON.stringify(event).includes('The RDB file'));
     expect(ofAof).toMatchObject(files === 'separate' ? [] : [left]);
     expect(received.includes('BGREWRITEAOF')).toBe(files === 'separate');
   });

@@ -3,14 +3,16 @@ import { preflightNotes } from '../../src/cli/views/safety-notes.ts';
 import { explainInParts } from '../../src/cluster/findings/diagnosis.ts';
 import { finding } from '../../src/cluster/findings/finding.ts';
 import { inspect } from '../../src/cluster/remedies/remedy.ts';
-import { advice, asAlternative, hintText, say } from '../../src/core/advice.ts';
+import { advice, asAlternative, hintText } from '../../src/core/advice.ts';
 import { rendered } from '../../src/core/render.ts';
+import { say } from '../../src/core/text.ts';
 import { shownResult } from '../../src/events/shown-events.ts';
 import type { Facts } from '../../src/preflight/facts.ts';
 import { refused, unknown } from '../../src/preflight/rule.ts';
 import { refuseObjections } from '../../src/preflight/rules.ts';
 import { rewriteRule } from '../../src/preflight/settings.ts';
 import { clusterOf, threeMasters } from '../helpers/fakes/views.ts';
+import { plain } from '../helpers/programs/plain.ts';
 
 it.each([
   ['room', 'no-room'],
@@ -31,7 +33,7 @@ it('warns once of each unknown fact', () => {
     rule: 'setup',
     ...one,
   }));
-  expect(preflightNotes({ results, memory: [] }, false)).toMatchObject([
+  expect(plain(preflightNotes({ results, memory: [] }, false))).toMatchObject([
     { message: 'A. The same holds for 1 more node.' },
     { message: 'C.' },
   ]);
@@ -48,7 +50,7 @@ it('marks findings as states, and their shared remedies as they are meant', () =
   expect(rendered(hintText(explained))).toBe(
     'A is down.\nStart it.\nGive it up, which discards its keys.\nB is down.',
   );
-  expect(explained).toEqual([
+  expect(plain(explained)).toEqual([
     { text: 'A is down.', isState: true },
     { action: 'inspect', text: 'Start it' },
     { action: 'inspect', text: 'Give it up', discards: 'its keys', alternative: true },

@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { rendered } from '../../src/core/render.ts';
 import { shownFinding } from '../../src/events/shown-events.ts';
 import { findGroupProblems } from '../../src/sentinel/health.ts';
 import { away, type GroupChanges, groupWith } from '../helpers/fakes/groups.ts';
@@ -6,7 +7,7 @@ import { away, type GroupChanges, groupWith } from '../helpers/fakes/groups.ts';
 /** "severity kind: message" of each finding. */
 function problemsWith(changes: GroupChanges): string[] {
   return findGroupProblems(groupWith(changes)).map(
-    ({ severity, kind, message }) => `${severity} ${kind}: ${message}`,
+    ({ severity, kind, message }) => `${severity} ${kind}: ${rendered(message)}`,
   );
 }
 

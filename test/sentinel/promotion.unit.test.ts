@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { rendered } from '../../src/core/render.ts';
 import { shownFinding } from '../../src/events/shown-events.ts';
 import { contendersAmong } from '../../src/sentinel/copies.ts';
 import { type MasterView, nameOf, type WatchedMaster } from '../../src/sentinel/group.ts';
@@ -15,7 +16,8 @@ describe('a forced promotion of the replica on 6380', () => {
   const judge = (changes: GroupChanges, isAllowed = false): string | undefined => {
     const group = groupWith(changes);
     const watched = group.masters[0] as WatchedMaster;
-    return judgeAge(group, watched, watched.replicas.slice(0, 1), isAllowed);
+    const warning = judgeAge(group, watched, watched.replicas.slice(0, 1), isAllowed);
+    return warning && rendered(warning);
   };
 
   it.each<[string, GroupChanges]>([

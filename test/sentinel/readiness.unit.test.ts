@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { type GroupCondition, groupGoalsOf, missingInGroup } from '../../src/sentinel/readiness.ts';
 import { away, type GroupChanges, groupWith } from '../helpers/fakes/groups.ts';
+import { plain } from '../helpers/programs/plain.ts';
 
 describe('missingInGroup', () => {
   const cases: readonly (readonly [GroupCondition, GroupChanges, readonly string[]])[] = [
@@ -44,6 +45,6 @@ describe('missingInGroup', () => {
 
   it.each(cases)('%s with %j', (condition, changes, expected) => {
     const group = groupWith(changes);
-    expect(missingInGroup(condition, group, groupGoalsOf(group))).toEqual(expected);
+    expect(plain(missingInGroup(condition, group, groupGoalsOf(group)))).toEqual(expected);
   });
 });

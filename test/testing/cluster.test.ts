@@ -1,6 +1,7 @@
 import { Cluster, Redis } from 'ioredis';
 import { createCluster } from 'redis';
 import { afterEach, describe, expect, it } from 'vitest';
+import { rendered } from '../../src/core/render.ts';
 import { backup } from '../../src/operations/backup/run.ts';
 import { check } from '../../src/operations/check/run.ts';
 import { type ClusterOptions, startCluster, startServer, type TestCluster } from '../../src/testing/index.ts';
@@ -29,7 +30,7 @@ const redirections = (): string[] => cluster.redirections.map((text) => text.spl
 
 async function problems(): Promise<string[]> {
   for await (const event of check({ seeds: cluster.addresses }))
-    if (event.type === 'checked') return event.findings.map(({ message }) => message);
+    if (event.type === 'checked') return event.findings.map(({ message }) => rendered(message));
   return ['no check'];
 }
 

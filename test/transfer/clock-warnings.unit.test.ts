@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
 import { type ClockOffset, clocksBetween, clockWarnings } from '../../src/transfer/clock-warnings.ts';
+import { plain } from '../helpers/programs/plain.ts';
 
 const masters = (...offsets: (number | undefined)[]): ClockOffset[] =>
   offsets.map((aheadMs, index) => ({ address: { host: 'h', port: index + 1 }, aheadMs }));
@@ -10,7 +11,7 @@ it('says nothing of clocks that are near or unknown', () => {
 });
 
 it('names the one master whose clock is off', () => {
-  expect(clockWarnings(masters(0, 0, -300_000), 'the target')).toEqual([
+  expect(plain(clockWarnings(masters(0, 0, -300_000), 'the target'))).toEqual([
     expect.stringContaining('keys expire 5 min earlier on h:2 than on h:3'),
     expect.stringContaining('h:3 is 5 min behind that of this machine'),
   ]);

@@ -1,10 +1,11 @@
 /** Adds the cluster of this run, with its profile or connection flags, to the commands that trib advises. Pure. */
 
 import { redisCli } from '../../cluster/remedies/remedy.ts';
-import { type AdvisedCommand, type Flag, hasFlag, plusFlags, type Text } from '../../core/advice.ts';
+import { hasFlag, plusFlags } from '../../core/advice.ts';
 import { commandLine, type Reader, textFor } from '../../core/render.ts';
+import type { AdvisedCommand, Flag, Text } from '../../core/text.ts';
 import { parseEndpoint } from '../../protocol/text/addresses.ts';
-import { takesFlag, withOptionNames } from '../dialects/option-names.ts';
+import { optionFor, takesFlag } from '../dialects/option-names.ts';
 import { profileWord } from '../profiles/word.ts';
 import type { TypedLine } from '../usage/typed-line.ts';
 import { lineWith } from '../usage/typed-line.ts';
@@ -170,7 +171,7 @@ export function readerOf(sides: Sides): Reader {
   const users = { user: cluster.settings.user, 'from-user': source?.settings.user };
   return {
     command: (command) => commandWithAccess(command, sides),
-    words: (words) => (line?.isTranslated ? withOptionNames(words, line.command) : words),
+    flag: (name) => (line?.isTranslated ? optionFor(line.command, name.slice(2)) : undefined),
     again: (flags) => line && lineWith(line, flags, users),
     lacks: ({ name }) =>
       line?.isTranslated === true &&

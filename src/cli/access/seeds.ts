@@ -3,9 +3,9 @@
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { ifFailed } from '../../client/command.ts';
-import { say } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
 import { foreign } from '../../core/secrets.ts';
+import { say } from '../../core/text.ts';
 import {
   type Address,
   chosenDatabase,

@@ -1,8 +1,8 @@
 /** Defines the settings that flags and profiles share, by the names of the flags. They contain no password. */
 
 import type { SocksProxy } from '../../client/proxy.ts';
-import type { Flag } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
+import type { Flag } from '../../core/text.ts';
 import { formatAddress, parseEndpoint } from '../../protocol/text/addresses.ts';
 import { unlessWrong } from '../usage/usage-error.ts';
 

@@ -5,9 +5,9 @@
  */
 
 import { judgeBySlots } from '../../cluster/findings/judge-findings.ts';
-import { say } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
 import { foreign, quotedInput } from '../../core/secrets.ts';
+import { say } from '../../core/text.ts';
 import { type Endpoint, formatAddress, parseEndpoint } from '../../protocol/text/addresses.ts';
 import type { CliDialect } from './dialect.ts';
 import { refusalOfRedisCli } from './redis-cli-refusals.ts';

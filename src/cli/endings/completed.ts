@@ -1,6 +1,7 @@
 /** Words the ending of a run that has come to its end without an error, but not as a plain success. Pure. */
 
-import { advice, type Hint, joinText, say, type Text } from '../../core/advice.ts';
+import { advice, type Hint } from '../../core/advice.ts';
+import { distinctTexts, joinText, say, type Text } from '../../core/text.ts';
 import type { Observed } from '../../engine/outcome/observed.ts';
 import { seeCluster } from '../../engine/outcome/shortfall.ts';
 import { formatRanges, SlotSet } from '../../protocol/slots/slot-set.ts';
@@ -12,7 +13,7 @@ export interface Words {
 
 /** `seeds`: for advised commands. */
 export function wordsOfSuccess({ failovers, account, troubled, doubts }: Observed, seeds: string): Words {
-  const message = joinText([...failovers, account?.doubt ?? []].flat());
+  const message = joinText([...distinctTexts(failovers), account?.doubt ?? []].flat());
   const lost = SlotSet.fromRanges(account?.earlierFailures?.flatMap(({ slots }) => slots) ?? []);
   if (lost.size > 0) {
     const restore = advice`trib restore FILE ${seeds} --range ${formatRanges(lost.ranges(), ',')}`;

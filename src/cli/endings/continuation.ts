@@ -1,7 +1,8 @@
 /** Words the commands that continue an operation which has ended early. Pure. */
 
-import { type AdvisedCommand, advice, say, type Text } from '../../core/advice.ts';
+import { advice } from '../../core/advice.ts';
 import { SOURCE_PASSWORD } from '../../core/password-variables.ts';
+import { type AdvisedCommand, say, type Text, withDetails } from '../../core/text.ts';
 import type { Session } from '../session.ts';
 
 /**
@@ -20,17 +21,17 @@ export function commandToContinue(
 }
 
 /** `aim`: "To continue" */
-export function howLines(aim: string, command: AdvisedCommand | undefined, session: Session): Text[] {
-  return command === undefined ? [] : [say`${withPasswords(aim, session)}:\n  ${command}`];
+export function howLines(aim: Text, command: AdvisedCommand | undefined, session: Session): Text[] {
+  return command === undefined ? [] : [withDetails(say`${withPasswords(aim, session)}:`, [command])];
 }
 
 /**
  * Adds "set VARIABLE and run" to the aim if passwords were typed for the run, because advised commands omit them.
  */
-export function withPasswords(aim: string, session: Session): string {
+export function withPasswords(aim: Text, session: Session): Text {
   const passwords = [
     ...(session.sides.cluster.password === 'typed' ? ['REDISCLI_AUTH'] : []),
     ...(session.sides.source?.password === 'typed' ? [SOURCE_PASSWORD] : []),
   ];
-  return passwords.length === 0 ? aim : `${aim}, set ${passwords.join(' and ')} and run`;
+  return passwords.length === 0 ? aim : say`${aim}, set ${passwords.join(' and ')} and run`;
 }

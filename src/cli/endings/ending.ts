@@ -2,22 +2,13 @@
  * Gives one shape to every ending that is not a plain success: what happened, what is known of the data, and what to do next. Pure.
  */
 
-import {
-  adviceKey,
-  describeRemedy,
-  type Hint,
-  joinText,
-  paragraphsOf,
-  type Remedy,
-  remediesOf,
-  say,
-  type Text,
-} from '../../core/advice.ts';
+import { adviceKey, describeRemedy, type Hint, type Remedy, remediesOf } from '../../core/advice.ts';
 import { advises, commandsOf, inOrder } from '../../core/next.ts';
 import type { Reason } from '../../core/reasons.ts';
 import { plainText } from '../../core/render.ts';
+import { joinText, paragraphsOf, say, type Text } from '../../core/text.ts';
 
-/** Each text is a sentence or more, and may be followed by indented lines with a list or a command. */
+/** Each text is a sentence or more, and may be followed by details, such as a list or a command. */
 export interface Ending {
   readonly happened: readonly Text[];
   readonly data: Text;
@@ -31,12 +22,12 @@ export interface Ending {
 
 /** What a run knows beside the message and the hint of its error. */
 export interface RunState {
-  readonly data: string;
+  readonly data: Text;
   /** Escaped names of the keys in question. A message lists only the first. */
   readonly keyNames: readonly string[];
 }
 
-export function arrange(message: Text, hint: Hint, data: string, reason?: Reason): Ending {
+export function arrange(message: Text, hint: Hint, data: Text, reason?: Reason): Ending {
   const { steps, asides } = inOrder(message, remediesOf(hint));
   const textsOf = (remedies: readonly Remedy[]): Text[] => remedies.map(describeRemedy);
   const [last, placed] = [steps.at(-1), textsOf([...steps, ...asides]).map(adviceKey)];

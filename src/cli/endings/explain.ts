@@ -5,27 +5,24 @@ import { explainAbout, explainInParts } from '../../cluster/findings/diagnosis.t
 import { nameOfNode, replicasOf } from '../../cluster/model/topology.ts';
 import { slotsInDoubt } from '../../cluster/slots/slot-facts.ts';
 import {
-  type AdvisedCommand,
   advice,
   asAlternative,
   asState,
-  commandsIn,
   type Hint,
   hasFlag,
-  mapCommands,
   type Remedy,
   remediesOf,
-  say,
-  type Text,
 } from '../../core/advice.ts';
 import { isCausedBy, TribError } from '../../core/errors.ts';
 import { advises, commandsOf } from '../../core/next.ts';
+import { type AdvisedCommand, commandsIn, mapCommands, say, type Text } from '../../core/text.ts';
 import { seeCluster } from '../../engine/outcome/shortfall.ts';
 import { Conflict } from '../../jobs/conflict.ts';
 import { AtomicMigrationFailed } from '../../move/atomic/failure.ts';
 import { KeysStay } from '../../move/migrate/stuck-slot.ts';
 import { MoveStopped } from '../../move/stop.ts';
 import { idsOf, isBlank } from '../../plan/steps/step-kind.ts';
+import { mention } from '../../protocol/text/addresses.ts';
 import { NotTheMaster } from '../../survey/standalone.ts';
 import { KeysDiffer, keysOfSlots } from '../../transfer/keys-differ.ts';
 import { commandToContinue, howLines } from './continuation.ts';
@@ -111,11 +108,11 @@ function afterStop(error: TribError, run: EndedRun): Remedy[] {
 }
 
 /** A master that returns without the moved keys makes its replicas drop them too. */
-function cautionAfter(error: TribError, { cluster, hasMoved }: RunRecord): string | undefined {
+function cautionAfter(error: TribError, { cluster, hasMoved }: RunRecord): Text | undefined {
   if (error.code !== 'connect' || !hasMoved || cluster === undefined) return undefined;
   const down = cluster.nodes.find((node) => nameOfNode(node) === error.node);
   return down?.role === 'master' && replicasOf(cluster, down.id).length === 0
-    ? `${nameOfNode(down)} has no replica, so clients get errors while it is down. Start it again, with its data. To continue then`
+    ? say`${mention(down)} has no replica, so clients get errors while it is down. Start it again, with its data. To continue then`
     : 'Do not start a failed master again yet. To continue, or to see what that needs';
 }
 

@@ -1,8 +1,9 @@
 /** Adds to a refusal about databases the whole command line that works. */
 
-import { type AdvisedCommand, type Remedy, say } from '../../core/advice.ts';
+import type { Remedy } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
 import { withoutCostlyApproval } from '../../core/next.ts';
+import { type AdvisedCommand, say } from '../../core/text.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import type { OtherLine } from '../../transfer/live/other-line.ts';
 import { otherLineOf } from '../../transfer/live/other-line.ts';

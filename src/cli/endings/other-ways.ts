@@ -3,9 +3,10 @@
 import { countSlots, nodeById, slotOwners, type Topology } from '../../cluster/model/topology.ts';
 import { redisCli } from '../../cluster/remedies/remedy.ts';
 import { openSlotsOf } from '../../cluster/slots/replica-slots.ts';
-import { type AdvisedCommand, advice, asAlternative, joinText, type Remedy } from '../../core/advice.ts';
+import { advice, asAlternative, type Remedy } from '../../core/advice.ts';
 import { groupBy, sumOf } from '../../core/collections.ts';
 import { shortList } from '../../core/short-list.ts';
+import { type AdvisedCommand, say, type Text, withDetails } from '../../core/text.ts';
 import { PLAN_VERSION, type Plan } from '../../plan/plan.ts';
 import { serialisePlan } from '../../plan/plan-file.ts';
 import { stepsOf } from '../../plan/steps/kinds.ts';
@@ -13,6 +14,7 @@ import type { MoveSlots } from '../../plan/steps/move-slots.ts';
 import { distinctNodes, nameOfRef, refTo } from '../../plan/steps/step-kind.ts';
 import { agreementOf } from '../../plan/steps/waits.ts';
 import { formatRanges, SlotSet } from '../../protocol/slots/slot-set.ts';
+import { mention } from '../../protocol/text/addresses.ts';
 import { saveBesideLists } from '../views/long-lists.ts';
 import type { RunRecord } from './run-record.ts';
 
@@ -43,9 +45,9 @@ export function otherWays(record: RunRecord): Remedy[] {
   ];
 }
 
-function way(aim: string, commands: readonly AdvisedCommand[]): Remedy {
+function way(aim: Text, commands: readonly AdvisedCommand[]): Remedy {
   // It is a way on, and must not be shown as a side remark before the advice to continue.
-  return { ...asAlternative(joinText([`${aim}:`, ...commands], '\n  ')), isState: false };
+  return { ...asAlternative(withDetails(say`${aim}:`, commands)), isState: false };
 }
 
 /** The master that each moved slot has had at first, and the one that has it now. */
@@ -86,7 +88,7 @@ function returnsOf(plan: Plan, moved: SlotSet, topology: Topology): MoveSlots[] 
 }
 
 /** A master that gives away its last slot becomes a replica, which the operator must know before choosing this way. */
-function aimOfReturns(returns: readonly MoveSlots[], topology: Topology): string {
+function aimOfReturns(returns: readonly MoveSlots[], topology: Topology): Text {
   const returning = SlotSet.fromRanges(returns.flatMap(({ slots }) => slots));
   const emptied = distinctNodes(returns.map(({ source }) => source)).filter(
     ({ id }) =>
@@ -94,7 +96,7 @@ function aimOfReturns(returns: readonly MoveSlots[], topology: Topology): string
       returns.every(({ target }) => target.id !== id),
   );
   if (emptied.length === 0) return 'Or go back';
-  return `Or go back, which can turn ${shortList(emptied.map(nameOfRef))} into ${emptied.length === 1 ? 'a replica' : 'replicas'}`;
+  return say`Or go back, which can turn ${shortList(emptied.map(mention))} into ${emptied.length === 1 ? 'a replica' : 'replicas'}`;
 }
 
 function commandsToGoBack(

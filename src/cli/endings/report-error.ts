@@ -3,11 +3,12 @@
  * a password.
  */
 
-import { joinText, nothingChanged } from '../../core/advice.ts';
+import { nothingChanged } from '../../core/advice.ts';
 import { messageOf, type RunEnd, TribError, wholeHint } from '../../core/errors.ts';
 import { escapeJsonControls } from '../../core/escape.ts';
 import { plainText, remediesFor, textFor } from '../../core/render.ts';
 import { shortestSecret } from '../../core/secrets.ts';
+import { joinText } from '../../core/text.ts';
 import { seeCluster } from '../../engine/outcome/shortfall.ts';
 import { readerOf, type Sides } from '../access/advised-access.ts';
 import type { CliDialect } from '../dialects/dialect.ts';
@@ -33,7 +34,7 @@ type Details = Pick<Failure, 'fields' | 'state'> & { readonly end?: RunEnd | und
 const detailsOfErrors = new WeakMap<Error, Details>();
 
 /** Returns the error, whose report then has these too. */
-export function withDetails(error: unknown, details: Details): unknown {
+export function withReportDetails(error: unknown, details: Details): unknown {
   if (error instanceof Error) detailsOfErrors.set(error, details);
   return error;
 }
@@ -45,8 +46,11 @@ export function failureOf(thrown: unknown, secrets: readonly string[], sides?: S
   const error = sides === undefined ? known : errorWithAccess(known, sides);
   if (end !== undefined) error.after(end);
   const isRefusal = error.code === 'unsafe' && error.asCause.unchanged;
-  const state = isRefusal ? { data: nothingChanged, keyNames: [] } : undefined;
-  return isClosedPrompt(thrown) ? { error } : { error, state, ...details };
+  const { fields, state = isRefusal ? { data: nothingChanged, keyNames: [] } : undefined } = details;
+  if (isClosedPrompt(thrown)) return { error };
+  // A refusal can repeat what an earlier run has found about the data.
+  const earlier = end?.data === undefined ? error.data?.summary : undefined;
+  return { error, fields, state: state && { ...state, data: earlier ?? state.data } };
 }
 
 function errorWithAccess(error: TribError, sides: Sides): TribError {
@@ -91,7 +95,7 @@ export async function reportFailure(
       arrange(
         text,
         process.stderr.isTTY ? remedies.flatMap((remedy) => remedy.brief ?? remedy) : remedies,
-        error.data?.summary ?? state.data,
+        state.data,
         error.reason,
       ),
       state.keyNames,

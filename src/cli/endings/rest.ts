@@ -1,11 +1,12 @@
 /** Says what is left of a run, and which command continues it. */
 
 import { seedsOf } from '../../cluster/remedies/remedy.ts';
-import { type AdvisedCommand, advice, type Remedy, remediesOf, say, type Text } from '../../core/advice.ts';
+import { advice, type Remedy, remediesOf } from '../../core/advice.ts';
 import { compareTexts } from '../../core/compare-texts.ts';
 import { counted } from '../../core/counted.ts';
 import { nextCommands } from '../../core/next.ts';
 import { remediesFor } from '../../core/render.ts';
+import { type AdvisedCommand, say, type Text } from '../../core/text.ts';
 import { reasonOfShortfall, seeCluster, wordsOfShortfall } from '../../engine/outcome/shortfall.ts';
 import type { Finished } from '../../events/events.ts';
 import { leavesJournal } from '../../move/journal/open.ts';
@@ -86,7 +87,7 @@ export function whatIsLeft({ record, texts }: EndedRun, left: readonly Step[]): 
 }
 
 /** Empty if nothing is left. `aim`: the words before the command, if they are not the usual ones after an error. */
-export function howToContinue(run: EndedRun, left: readonly Step[], aim?: string): Remedy[] {
+export function howToContinue(run: EndedRun, left: readonly Step[], aim?: Text): Remedy[] {
   const { record, session, texts } = run;
   if (texts?.repeat !== undefined && record.plan !== undefined)
     return [{ text: texts.repeat.how(record.plan) }];

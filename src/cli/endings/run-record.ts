@@ -169,7 +169,7 @@ export class RunRecord implements Circumstances {
   }
 
   get state(): RunState {
-    return { data: this.outcome.data.summary, keyNames: [...this.observed.keyNames] };
+    return { data: this.outcome.judged.summary, keyNames: [...this.observed.keyNames] };
   }
 
   get problems(): readonly Finding[] {

@@ -1,8 +1,8 @@
 /** Lays out an ending or an error for a terminal. Pure. */
 
 import { stripVTControlCharacters } from 'node:util';
-import { commandsIn, linesOfText, type Text } from '../../core/advice.ts';
 import { sumOf } from '../../core/collections.ts';
+import { commandsIn, isCommand, linesOfText, type Text, textOfLines } from '../../core/text.ts';
 import type { Session } from '../session.ts';
 import { eachLine, paragraph, paragraphs } from '../views/terminal/text.ts';
 import type { Ending } from './ending.ts';
@@ -61,8 +61,12 @@ function layOut(ending: Ending, sign: string, screen: Screen): string[] {
     const [first = '', ...others] = texts
       .flatMap(linesOfText)
       // A command that ends its sentence gets a line of its own, to be copied.
-      .flatMap((line) => (typeof line.at(-1) === 'object' ? [line.slice(0, -1), line.slice(-1)] : [line]))
-      .flatMap((line) => eachLine({ lines: [line] }))
+      .flatMap((line) =>
+        isCommand(line.pieces.at(-1))
+          ? [{ pieces: line.pieces.slice(0, -1) }, { pieces: line.pieces.slice(-1) }]
+          : [line],
+      )
+      .flatMap((line) => eachLine(textOfLines([line])))
       .flatMap((line) => paragraph(line, screen, { indent: labelWidth }));
     return [screen.paint('bold', label) + first.slice(label.length), ...others];
   });

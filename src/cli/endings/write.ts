@@ -1,7 +1,7 @@
 /** Prints an ending or an error on standard error. */
 
-import type { Text } from '../../core/advice.ts';
 import { asLines } from '../../core/render.ts';
+import type { Text } from '../../core/text.ts';
 import { writeError } from '../process/standard-streams.ts';
 import type { Session } from '../session.ts';
 import { usualWidth } from '../session.ts';

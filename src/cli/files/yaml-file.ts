@@ -1,10 +1,11 @@
 /** Reads YAML as people save it. Errors name the line. */
 
 import type { Document, LineCounter, Node } from 'yaml';
-import { type Hint, say, type Text } from '../../core/advice.ts';
+import type { Hint } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
 import { quotedInput } from '../../core/secrets.ts';
 import { withoutFullStop } from '../../core/sentence.ts';
+import { say, type Text } from '../../core/text.ts';
 import { reasonOfYaml } from './yaml-errors.ts';
 
 type Yaml = typeof import('yaml');

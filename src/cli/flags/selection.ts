@@ -1,8 +1,10 @@
 /** Flags that choose the keys of a source or a backup. */
+
 import { string } from '@oclif/core/flags';
 import { TribError } from '../../core/errors.ts';
 import { refuseEmptyPatterns } from '../../core/key-filter.ts';
 import { normalSelection, type Selection } from '../../core/selection.ts';
+import { say } from '../../core/text.ts';
 import { databasesInUrl, splitAddresses } from '../../protocol/text/addresses.ts';
 import { type FlagsOf, wholeNumber } from './shared.ts';
 
@@ -43,10 +45,10 @@ export function fromDbOf(
   toDb: number | undefined,
 ): number | undefined {
   const [named, other] = new Set(splitAddresses(from).flatMap(databasesInUrl));
-  if (other !== undefined)
-    throw new TribError('usage', `--from names the databases ${named} and ${other}: choose one.`);
+  if (named !== undefined && other !== undefined)
+    throw new TribError('usage', say`--from names the databases ${named} and ${other}: choose one.`);
   if (named !== undefined && given !== undefined && named !== given)
-    throw new TribError('usage', `--from names database ${named}, but --from-db ${given}: leave one out.`);
+    throw new TribError('usage', say`--from names database ${named}, but --from-db ${given}: leave one out.`);
   // Database 0 in the URL counts only if the target names another database. Many URLs end with /0 by habit,
   // so otherwise the operation decides what it means.
   return given ?? (toDb ? named : named || undefined);

@@ -4,8 +4,8 @@
  * process at once.
  */
 
-import type { Text } from '../../core/advice.ts';
 import { exitCodes } from '../../core/errors.ts';
+import type { Text } from '../../core/text.ts';
 import type { TribEvent } from '../../events/events.ts';
 import type { StopTexts } from '../views/output.ts';
 

@@ -3,7 +3,7 @@
 import { chmodSync, existsSync, mkdirSync, readFileSync, realpathSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { Document } from 'yaml';
-import { advice, joinText, say, type Text } from '../../core/advice.ts';
+import { advice } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
 import { reasonOf } from '../../core/file-errors.ts';
 import { folderOfTrib } from '../../core/home-folders.ts';
@@ -11,6 +11,7 @@ import { limits } from '../../core/limits.ts';
 import { replaceFile } from '../../core/replace-file.ts';
 import { foreign, quotedInput } from '../../core/secrets.ts';
 import { suggestionFor } from '../../core/suggest.ts';
+import { joinText, say, type Text } from '../../core/text.ts';
 import { withLock } from '../../local/lock.ts';
 import { readNamedFile } from '../files/named-file.ts';
 import { readYaml, type YamlFile } from '../files/yaml-file.ts';

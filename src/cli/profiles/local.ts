@@ -1,8 +1,9 @@
 /** Describes the cluster of `trib up` as the profile @local. */
 
-import { advice, say } from '../../core/advice.ts';
+import { advice } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
 import { foreign } from '../../core/secrets.ts';
+import { say } from '../../core/text.ts';
 import { isRunning } from '../../local/process.ts';
 import {
   addressOf,

@@ -3,8 +3,9 @@
  * redis-cli answer. A missing answer is a usage error.
  */
 
-import { nothingChanged, type Text } from '../../core/advice.ts';
+import { nothingChanged } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
+import type { Text } from '../../core/text.ts';
 import type { Session } from '../session.ts';
 import { printable } from '../views/style.ts';
 import { withoutSpinner } from '../views/terminal/open-question.ts';

@@ -1,8 +1,8 @@
 /** Asks on a terminal for the cluster: the local one, a profile, or an address. */
 
-import type { Text } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
 import { asLines } from '../../core/render.ts';
+import type { Text } from '../../core/text.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import { writeError } from '../process/standard-streams.ts';
 import { readProfiles } from '../profiles/file.ts';

@@ -1,18 +1,14 @@
 /** Offers the nodes of a cluster in a list, on a terminal. */
 
-import {
-  type ClusterNode,
-  inOrder,
-  nameOfId,
-  nameOfNode,
-  type Topology,
-} from '../../cluster/model/topology.ts';
+import { type ClusterNode, inOrder, nameOfId, type Topology } from '../../cluster/model/topology.ts';
 import { counted } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
 import { shortId } from '../../core/short-id.ts';
+import { say } from '../../core/text.ts';
+import { mention } from '../../protocol/text/addresses.ts';
 import type { Session } from '../session.ts';
 import { onlyWord } from '../usage/words.ts';
-import { ShownNames } from '../views/shown-names.ts';
+import { ShownNames, withShortNames } from '../views/shown-names.ts';
 import { askForOne, type Choice } from './prompts.ts';
 
 export function nodeChoices(topology: Topology, fits: (node: ClusterNode) => boolean): Choice[] {
@@ -25,11 +21,11 @@ export function nodeChoices(topology: Topology, fits: (node: ClusterNode) => boo
       const what =
         role === 'master'
           ? `master of ${counted(slotCount, 'slot')}`
-          : `replica of ${nameOfId(topology, masterId)}`;
-      const short = names.inText(nameOfNode(node));
+          : say`replica of ${mention(nameOfId(topology, masterId))}`;
+      const short = withShortNames(mention(node), names);
       return {
         short,
-        name: `${short}  ${shortId(id)}  ${names.inText(what)}${view === undefined ? ', unreachable' : ''}`,
+        name: `${short}  ${shortId(id)}  ${withShortNames(what, names)}${view === undefined ? ', unreachable' : ''}`,
         value: id,
       };
     });

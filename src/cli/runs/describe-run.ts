@@ -2,32 +2,34 @@
 
 import { nodeById, type Topology } from '../../cluster/model/topology.ts';
 import { seedsOf } from '../../cluster/remedies/remedy.ts';
-import { advice, distinctAdvice, joinText, type Remedy, say, type Text } from '../../core/advice.ts';
+import { advice, distinctAdvice, type Remedy } from '../../core/advice.ts';
 import { counted } from '../../core/counted.ts';
 import { roughly } from '../../core/duration.ts';
 import { TribError } from '../../core/errors.ts';
+import { withoutFullStop } from '../../core/sentence.ts';
+import { joinText, say, type Text, withDetails } from '../../core/text.ts';
 import type { ReportedLoss } from '../../move/journal/losses.ts';
 import { toForget } from '../../move/journal/open.ts';
 import { refuseMoves } from '../../plan/obstacles.ts';
 import type { Plan } from '../../plan/plan.ts';
 import { describeStep, stepsOf } from '../../plan/steps/kinds.ts';
 import { isRecoveryStep } from '../../plan/steps/recovery.ts';
-import { formatAddress } from '../../protocol/text/addresses.ts';
+import { mention } from '../../protocol/text/addresses.ts';
 import type { EarlierRun } from './meaning-of-run.ts';
 import type { Unfinished } from './saved-plans.ts';
 
 /** "reshard, started 2026-12-18 16:40 (3 h ago): 50 of 100 slots left" */
-export function describeRun(run: EarlierRun): string {
+export function describeRun(run: EarlierRun): Text {
   const { left, plan } = run;
   if (run.failed?.isOver) return `${nameOfRun(run)}: it has ended with a loss or doubt`;
   if (changesPassword(plan)) return `${nameOfRun(run)}: a change of the password`;
   const [deletion] = stepsOf(plan.steps, 'delete-keys');
   if (deletion)
-    return `${nameOfRun(run)}: ${describeStep(deletion)} in the cluster of ${formatAddress(plan.seed)}`;
+    return say`${nameOfRun(run)}: ${describeStep(deletion)} in the cluster of ${mention(plan.seed)}`;
   if (left !== undefined && plan.steps.every(isRecoveryStep))
     return `${nameOfRun(run)}: the keys of a move are not checked yet`;
   if (left === undefined)
-    return `${nameOfRun(run)}: ${run.failure?.replace(/\.$/, '') ?? 'its progress is unknown'}`;
+    return say`${nameOfRun(run)}: ${withoutFullStop(run.failure ?? 'its progress is unknown')}`;
   const { slots, slotsOfPlan, steps } = left;
   if (slotsOfPlan > 0 && slots + steps === 0)
     return `${nameOfRun(run)}: all slots have moved, but the keys are not checked yet`;
@@ -89,9 +91,9 @@ export function refusalBesideStale(run: EarlierRun, reasons: readonly Text[], to
   });
   refuseMoves(topology, moves, 'resharding');
   const seeds = seedsOf(topology);
-  const first = `There is an unfinished ${describeRun(run)}. Its plan no longer fits the cluster:`;
+  const first = say`There is an unfinished ${describeRun(run)}. Its plan no longer fits the cluster:`;
   const forget = `Only if you want a new ${run.plan.operation} like it, delete the saved plans of this cluster, with their reports and copies of keys`;
-  return new TribError('unsafe', joinText([first, ...reasons], '\n  '), {
+  return new TribError('unsafe', withDetails(first, reasons), {
     reason: 'unfinished-run',
     unchanged: true,
     hint: [

@@ -2,6 +2,7 @@
 
 import { nodeById, type Topology, viewsOf } from '../../cluster/model/topology.ts';
 import { systemClock } from '../../core/clock.ts';
+import type { Text } from '../../core/text.ts';
 import { leavesJournal } from '../../move/journal/open.ts';
 import { splitShardsOf } from '../../move/recovery/plan-shards.ts';
 import { withNewIds } from '../../plan/after-wipe.ts';
@@ -19,7 +20,7 @@ export interface EarlierRun extends Unfinished {
   readonly topology?: Topology;
   readonly left?: Left;
   /** Why not: a sentence. */
-  readonly failure?: string;
+  readonly failure?: Text;
 }
 
 export interface Meaning {

@@ -1,8 +1,8 @@
 /** Adapts the output of an operation to a run that does only the rest of its work. */
 
 import type { Topology } from '../../cluster/model/topology.ts';
-import type { Text } from '../../core/advice.ts';
 import { counted } from '../../core/counted.ts';
+import type { Text } from '../../core/text.ts';
 import type { Finished, TribEvent } from '../../events/events.ts';
 import { doneMovesOf, slotsAtTarget } from '../../plan/earlier/half-done.ts';
 import { operationTraits } from '../../plan/operation-traits.ts';
@@ -45,7 +45,7 @@ export function outputOfRest(
     if (all === 0) return { heading: 'Finish the plan', steps: 'always' };
     return { heading: `Finish the plan: ${left} of ${counted(all, 'slot')} left to move`, steps: 'always' };
   };
-  const ending = (event: Finished, steps: readonly Step[], settled?: Settled): string | undefined => {
+  const ending = (event: Finished, steps: readonly Step[], settled?: Settled): Text | undefined => {
     if (whole === undefined && !steps.some(isOwnWork)) return `Finished the ${event.operation} in`;
     const all = countMovedSlots(whole ?? { steps: [] });
     if (event.slots >= all || !['reshard', 'rebalance', 'drain'].includes(event.operation))

@@ -5,7 +5,7 @@
 
 import type { Topology } from '../../cluster/model/topology.ts';
 import type { OperationOptions } from '../../context/options.ts';
-import type { Text } from '../../core/advice.ts';
+import type { Text } from '../../core/text.ts';
 import type { Repeatable } from '../../engine/requests/resume-earlier.ts';
 import { type TribEvent, warning } from '../../events/events.ts';
 import { isContinued } from '../../plan/earlier/half-done.ts';

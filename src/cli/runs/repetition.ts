@@ -4,9 +4,10 @@ import type { ClientPool } from '../../client/pool.ts';
 import type { Topology } from '../../cluster/model/topology.ts';
 import { viewsOf } from '../../cluster/model/topology.ts';
 import { seedsOf } from '../../cluster/remedies/remedy.ts';
-import { advice, say, type Text } from '../../core/advice.ts';
+import { advice } from '../../core/advice.ts';
 import { filterAsync } from '../../core/collections.ts';
 import type { TribError } from '../../core/errors.ts';
+import { say, type Text } from '../../core/text.ts';
 import { withJoiningNodes } from '../../engine/joining-nodes.ts';
 import { withNewIds } from '../../plan/after-wipe.ts';
 import { whyStale } from '../../plan/assess.ts';
@@ -37,7 +38,7 @@ export interface RepeatableLine {
 export type Answer =
   /** `replaces`: the file of a plan that is useless once the new one has succeeded. */
   | { readonly is: 'first-run'; readonly warning?: Text; readonly replaces?: string }
-  | { readonly is: 'repetition'; readonly run: EarlierRun; readonly note: string }
+  | { readonly is: 'repetition'; readonly run: EarlierRun; readonly note: Text }
   | { readonly is: 'refuse'; readonly error: TribError };
 
 /**
@@ -71,7 +72,7 @@ export async function answerTo(
 
   const what = continues ? describeRun(run) : nameOfRun(run);
   const options = stillDurable(request.moveOptions ?? run.plan.options, run.plan);
-  const note = `Continuing the ${hasRest ? 'unfinished' : 'earlier'} ${what}.`;
+  const note = say`Continuing the ${hasRest ? 'unfinished' : 'earlier'} ${what}.`;
   return { is: 'repetition', run: { ...run, plan: { ...run.plan, options } }, note };
 }
 

@@ -29,7 +29,7 @@ import { tryParseJson } from '../../core/schema.ts';
 import { attemptsIn, lossReportsIn, membersOf } from '../../losses/evidence/records.ts';
 import { isSetAside, JournalFolder, type LeftJournal } from '../../move/journal/folder.ts';
 import { isFinishedElsewhere, isOfPlan } from '../../move/journal/left.ts';
-import { lossOfReport, lossSchema, type ReportedLoss } from '../../move/journal/losses.ts';
+import { lossOfReport, lossSchema, type ReportedLoss, storedLoss } from '../../move/journal/losses.ts';
 import { leavesJournal } from '../../move/journal/open.ts';
 import { UnsavedFolder } from '../../move/journal/unsaved.ts';
 import { withNewIds } from '../../plan/after-wipe.ts';
@@ -411,9 +411,10 @@ function isUnderWay(file: string): boolean {
 
 /** Throws the errors of the system. */
 function write({ file, plan, otherSlots, failed, words, paced }: Unfinished): void {
+  const stored = failed && { ...failed, losses: failed.losses.map(storedLoss) };
   writeWhole(
     file,
-    `${JSON.stringify({ ...planData(plan), otherSlots, failed, words, paced }, undefined, 2)}\n`,
+    `${JSON.stringify({ ...planData(plan), otherSlots, failed: stored, words, paced }, undefined, 2)}\n`,
   );
 }
 

@@ -3,7 +3,8 @@
 import { countSlots, nodeById, slotHolders, type Topology } from '../../cluster/model/topology.ts';
 import { describeSplit } from '../../cluster/outages/broken-moves.ts';
 import { seedsOf } from '../../cluster/remedies/remedy.ts';
-import { advice, asAlternative, type Remedy, say } from '../../core/advice.ts';
+import { advice, asAlternative, type Remedy } from '../../core/advice.ts';
+import { say } from '../../core/text.ts';
 import { note, type TribEvent, warning } from '../../events/events.ts';
 import type { ReportedLoss } from '../../move/journal/losses.ts';
 import { unfinishedMove } from '../../move/journal/open.ts';
@@ -14,6 +15,7 @@ import { type NodeRef, nameOfRef, type Plan } from '../../plan/plan.ts';
 import { slotsOfPlan } from '../../plan/slots-of-plan.ts';
 import { stepsOf } from '../../plan/steps/kinds.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
+import { mention } from '../../protocol/text/addresses.ts';
 import { describeRun } from './describe-run.ts';
 import { unfinishedIn } from './meaning-of-run.ts';
 import type { SavedPlans } from './saved-plans.ts';
@@ -99,7 +101,7 @@ export class EarlierRuns {
     );
     if (latest === undefined) return [];
     const what =
-      older.length === 0 ? `an unfinished ${describeRun(latest)}` : `${older.length + 1} unfinished plans`;
+      older.length === 0 ? say`an unfinished ${describeRun(latest)}` : `${older.length + 1} unfinished plans`;
     const text = say`This machine has ${what}. See ${advice`trib resume ${seedsOf(topology)} --dry-run`}`;
     const mayStay = older.length === 0 && Boolean(latest.left?.slots) && latest.left?.isHalfDone === false;
     return [
@@ -136,7 +138,7 @@ export class EarlierRuns {
       .filter(({ node }) => !isMember(node))
       .map(({ node }) =>
         warning(
-          say`An unfinished run has removed ${nameOfRef(node)}, which may still have the keys of a master that is down. Before you give up any slot, see ${advice`trib check ${nameOfRef(node)}`}`,
+          say`An unfinished run has removed ${mention(node)}, which may still have the keys of a master that is down. Before you give up any slot, see ${advice`trib check ${nameOfRef(node)}`}`,
         ),
       );
   }

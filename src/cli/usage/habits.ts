@@ -1,7 +1,8 @@
 /** Knows what people type from the habits of other tools, and what they mean by it. Pure. */
 
 import { distance } from 'fastest-levenshtein';
-import { advice, distinctAdvice, say, type Text } from '../../core/advice.ts';
+import { advice, distinctAdvice } from '../../core/advice.ts';
+import { say, type Text } from '../../core/text.ts';
 
 function inverted(table: Readonly<Record<string, string>>): ReadonlyMap<string, string> {
   return new Map(
@@ -187,16 +188,16 @@ const argumentFlags: readonly (readonly [argument: RegExp, flags: RegExp])[] = [
 ];
 
 /** Flags whose nearest spelling means something else in these commands. */
-const falseFriends: readonly (readonly [usage: RegExp, flags: RegExp, hint: string])[] = [
+const falseFriends: readonly (readonly [usage: RegExp, flags: RegExp, hint: Text])[] = [
   [
     /^reshard /,
     /^--slot$/,
-    'To move the slot with the number N, use --range N. To move N slots, use --slots N.',
+    say`To move the slot with the number N, use --range N. To move N slots, use --slots N.`,
   ],
   [
     /^(sync|import|verify) /,
     /^--(to|target|dest|destination)$/,
-    'Give the target as an argument, and the source with --from: TARGET --from SOURCE',
+    say`Give the target as an argument, and the source with --from: TARGET --from SOURCE`,
   ],
   [/^drain /, /^--to$/, 'drain spreads the slots over all masters. To give them to one, use trib reshard.'],
   [/^restore /, /^--from$/, 'Give the backup as the first argument: trib restore DIR HOST:PORT'],
@@ -211,7 +212,7 @@ const falseFriends: readonly (readonly [usage: RegExp, flags: RegExp, hint: stri
     /^--(match|exclude|pattern|include|prefix)$/,
     'import takes all keys. To copy only some, use trib sync --match PATTERN.',
   ],
-  [/^import /, /^--keep$/, 'To keep the keys on the source too, use --copy.'],
+  [/^import /, /^--keep$/, say`To keep the keys on the source too, use --copy.`],
   [/^backup /, /^-o$/, 'Give DIR as an argument, without -o. For output as JSON, use --json.'],
   [
     /^export /,
@@ -234,7 +235,7 @@ function otherForm(flag: string, { flags, usage }: CommandForm): Text | undefine
     return say`To repair the cluster: ${advice`trib fix HOST:PORT`}`;
   if (flag === '--prefix' && flags.includes('--match')) return "For a prefix, use --match 'PREFIX*'.";
   if (['-f', '--force'].includes(flag) && flags.includes('--yes') && !flags.includes('--force'))
-    return '--yes skips the confirmation. A refusal names the flag that overrides it, if there is one.';
+    return say`--yes skips the confirmation. A refusal names the flag that overrides it, if there is one.`;
   if (!flags.includes('--proxy')) return undefined;
   if (addressFlags.includes(flag)) return 'Give the address as an argument, without a flag: HOST:PORT.';
   if (flag === '--node')

@@ -2,9 +2,10 @@
 
 import { TribError } from '../../core/errors.ts';
 import { foreign } from '../../core/secrets.ts';
+import { say } from '../../core/text.ts';
 import {
   type Address,
-  formatAddress,
+  mention,
   parseEndpoint,
   sameAddress,
   takeEndpoint,
@@ -60,9 +61,9 @@ export function strayNodeError(
   address: Address,
   instead = 'Separate the list with commas and no spaces.',
 ): TribError {
-  const name = formatAddress(address);
-  return new TribError('usage', `--${flag} takes one argument, so ${name} is not a part of its list.`, {
-    hint: `${instead} If ${name} is an address of the cluster, put it before the flags.`,
+  const name = mention(address);
+  return new TribError('usage', say`--${flag} takes one argument, so ${name} is not a part of its list.`, {
+    hint: say`${instead} If ${name} is an address of the cluster, put it before the flags.`,
   });
 }
 
@@ -77,7 +78,7 @@ export function warnOfSecondValues(followers: readonly Follower[], session: Sess
       continue;
     const several = flag === 'range' ? ' To give several, separate them with commas.' : '';
     writeWarning(
-      `--${flag} takes one argument. The next is taken as an address of the cluster, ${formatAddress(address)}.${several}`,
+      say`--${flag} takes one argument. The next is taken as an address of the cluster, ${mention(address)}.${several}`,
       session,
     );
   }
@@ -92,13 +93,13 @@ export function warnOfSecondAddress(words: readonly string[], instead: string, s
     );
 }
 
-const severalValues = 'To give several, separate them with commas: --from A,B';
+const severalValues = say`To give several, separate them with commas: --from A,B`;
 
 /** `word`: the argument B of "--from A B", which is an address of the cluster. */
 export function warnOfStray(word: string | undefined, session: Session): void {
   // A profile is no slip, and a URL may hold a password.
   if (word === undefined || word.includes('@') || isProfileName(word)) return;
-  const text = `${foreign(word)} is taken as an address of the cluster, not as a value of --from. ${severalValues}`;
+  const text = say`${foreign(word)} is taken as an address of the cluster, not as a value of --from. ${severalValues}`;
   writeWarning(text, session);
 }
 
@@ -107,7 +108,7 @@ export function explainStray(error: unknown, word: string | undefined): never {
   if (word === undefined || isProfileName(word) || !(error instanceof TribError)) throw error;
   throw new TribError(error.code, error.text, {
     cause: error,
-    hint: `--from takes one argument. ${severalValues}`,
+    hint: say`--from takes one argument. ${severalValues}`,
   });
 }
 

@@ -1,6 +1,6 @@
 /** Keeps the flags of a command line as they were typed, so that advice can repeat them. Pure. */
 
-import type { Flag } from '../../core/advice.ts';
+import type { Flag } from '../../core/text.ts';
 
 /** A part of a command line, as oclif has parsed it. */
 export type Token =

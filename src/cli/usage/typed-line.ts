@@ -1,8 +1,9 @@
 /** Repeats the typed command with a flag that a hint advises, and without passwords. */
 
-import { type AdvisedCommand, type Flag, hasFlag } from '../../core/advice.ts';
+import { hasFlag } from '../../core/advice.ts';
 import { withoutCostlyApproval } from '../../core/next.ts';
 import { foreign } from '../../core/secrets.ts';
+import type { AdvisedCommand, Flag } from '../../core/text.ts';
 import { splitAddresses } from '../../protocol/text/addresses.ts';
 import { ownFlagsIn, type Token } from './typed-flags.ts';
 

@@ -5,9 +5,10 @@
 
 import { stripVTControlCharacters } from 'node:util';
 import type { Command } from '@oclif/core/command';
-import { advice, joinText, say, type Text } from '../../core/advice.ts';
+import { advice } from '../../core/advice.ts';
 import { messageOf, TribError } from '../../core/errors.ts';
 import { foreign, quotedInput } from '../../core/secrets.ts';
+import { joinText, say, type Text } from '../../core/text.ts';
 import { NotAnAddress } from '../../protocol/text/addresses.ts';
 import { argumentHint, flagHints, inspectHint, phraseHint } from './habits.ts';
 

@@ -1,8 +1,8 @@
 /** Checks the arguments of a command: that none is missing or left over. */
 
-import { joinText } from '../../core/advice.ts';
 import { counted } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
+import { joinText, say, type Text } from '../../core/text.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import type { NamedCluster } from '../access/seeds.ts';
 
@@ -32,7 +32,7 @@ export function refuseFlags(names: readonly string[], given: ReadonlySet<string>
 }
 
 /** With `cluster`, the error says what was taken for it: that argument may have been meant as the missing one. */
-export function wrongWords(message: string, usage: string, cluster?: NamedCluster): TribError {
+export function wrongWords(message: Text, usage: string, cluster?: NamedCluster): TribError {
   const lines = [...(cluster === undefined ? [] : howUnderstood(cluster)), `Usage: trib ${usage}`];
   return new TribError('usage', message, { hint: joinText(lines) });
 }
@@ -48,8 +48,8 @@ function howUnderstood({ seeds, profile, origin, answer }: NamedCluster): string
 /** For commands that copy into the cluster, or compare it. Throws a TribError ("usage") without --from. */
 export function requireFrom(from: string | undefined, what: string): string {
   if (from) return from;
-  throw new TribError('usage', `Missing --from HOST:PORT, ${what}.`, {
+  throw new TribError('usage', say`Missing --from HOST:PORT, ${what}.`, {
     reason: 'source-missing',
-    hint: 'An address without --from is taken as the target. Put --from before the address of the source.',
+    hint: say`An address without --from is taken as the target. Put --from before the address of the source.`,
   });
 }

@@ -1,8 +1,9 @@
 /** Selects the findings and remedies that terminals, pipes and `trib watch` show. */
 
 import type { Finding } from '../../cluster/findings/finding.ts';
-import { adviceKey, describeRemedy, type Remedy, say, type Text } from '../../core/advice.ts';
+import { adviceKey, describeRemedy, type Remedy } from '../../core/advice.ts';
 import { groupBy } from '../../core/collections.ts';
+import { say, type Text } from '../../core/text.ts';
 
 /** The findings that no other one explains. */
 export function rootFindings<T extends { readonly kind: string; readonly causedBy?: string }>(

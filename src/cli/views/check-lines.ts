@@ -7,7 +7,8 @@ import type { Finding, FindingKind } from '../../cluster/findings/finding.ts';
 import { listNodes } from '../../cluster/findings/finding.ts';
 import { inOrder, nameOfNode, slotHolders, type Topology } from '../../cluster/model/topology.ts';
 import { openSlotsOf } from '../../cluster/slots/replica-slots.ts';
-import { describeRemedy, say, type Text } from '../../core/advice.ts';
+import { describeRemedy } from '../../core/advice.ts';
+import { say, type Text } from '../../core/text.ts';
 import { SLOT_COUNT } from '../../protocol/slots/key-slot.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
@@ -35,12 +36,12 @@ export function checkLines(topology: Topology, findings: readonly Finding[], sho
   ];
 }
 
-function coverageLine(topology: Topology, hasUncovered: boolean): string {
+function coverageLine(topology: Topology, hasUncovered: boolean): Text {
   if (hasUncovered) return `[ERR] Not all ${SLOT_COUNT} slots are covered by nodes.`;
   const unasked = slotHolders(topology).filter(({ view }) => view === undefined);
   return unasked.length === 0
     ? `[OK] All ${SLOT_COUNT} slots covered.`
-    : `[WARNING] Every slot has a master, but ${listNodes(unasked)} could not be asked.`;
+    : say`[WARNING] Every slot has a master, but ${listNodes(unasked)} could not be asked.`;
 }
 
 /** The remedies of errors and warnings, in the order in which to act. Each command has a line of its own. */

@@ -2,10 +2,11 @@
 
 import { systemClock } from '../../core/clock.ts';
 import { roughly } from '../../core/duration.ts';
+import { joinText, say, type Text } from '../../core/text.ts';
 import { note, type TribEvent } from '../../events/events.ts';
 import type { JobProgress } from '../../jobs/job-progress.ts';
 import type { Cost } from '../../plan/reports.ts';
-import { formatAddress } from '../../protocol/text/addresses.ts';
+import { mention } from '../../protocol/text/addresses.ts';
 import type { Pace } from '../../throttle/pace.ts';
 import type { Session } from '../session.ts';
 import { accountNotes } from './accounts.ts';
@@ -70,7 +71,7 @@ export class HumanNotes {
   }
 }
 
-function throttlingNote({ throttle, limits }: Pace, { leftMs }: JobProgress): string {
+function throttlingNote({ throttle, limits }: Pace, { leftMs }: JobProgress): Text {
   const left = leftMs === undefined ? '' : ` About ${roughly(leftMs)} left.`;
-  return `Throttling to leave time for the clients of ${throttle.slowedOn.map(formatAddress).join(', ')}: trib takes at most ${limits.maxLoadPercent}% of a busy master's time (--max-load).${left}`;
+  return say`Throttling to leave time for the clients of ${joinText(throttle.slowedOn.map(mention), ', ')}: trib takes at most ${limits.maxLoadPercent}% of a busy master's time (--max-load).${left}`;
 }

@@ -2,9 +2,16 @@
 
 import { describeImpact } from '../../cluster/outages/impact.ts';
 import { outlookOf } from '../../cluster/outages/outlook.ts';
+import { rendered } from '../../core/render.ts';
 import { addAccounts } from '../../engine/outcome/accounts.ts';
 import type { Finished, TribEvent } from '../../events/events.ts';
-import { type ShownEvent, shownAccount, shownEvent, shownFinding } from '../../events/shown-events.ts';
+import {
+  type ShownEvent,
+  shownAccount,
+  shownComparison,
+  shownEvent,
+  shownFinding,
+} from '../../events/shown-events.ts';
 import { planData } from '../../plan/plan-file.ts';
 import type { Account } from '../../plan/reports.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
@@ -82,9 +89,10 @@ function fieldsOf(event: TribEvent): object {
       return clusterData(event.topology);
     case 'checked': {
       const { topology, findings } = event;
+      const outlook = outlookOf(topology, findings);
       return {
         impact: describeImpact(topology, findings),
-        outlook: outlookOf(topology, findings),
+        outlook: outlook && { ...outlook, message: rendered(outlook.message) },
         ...clusterData(topology),
         findings: findings.map(shownFinding),
       };
@@ -98,7 +106,7 @@ function fieldsOf(event: TribEvent): object {
     case 'plan-saved':
       return { planFile: event.file };
     case 'compared':
-      return { differences: event.differences, notes: event.notes };
+      return shownComparison(event);
     case 'interrupted':
       return { left: event.left, continueWith: event.continueWith };
     case 'backup-made':

@@ -6,21 +6,20 @@
 import { createHash } from 'node:crypto';
 import { mkdirSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import {
-  type AdvisedCommand,
-  isVerbatim,
-  type Line,
-  linesOfText,
-  mapCommands,
-  mapWords,
-  say,
-  type Text,
-  textOfLines,
-} from '../../core/advice.ts';
 import { unlessSystemError } from '../../core/expected-errors.ts';
 import { folderOfTrib } from '../../core/home-folders.ts';
 import { plainText } from '../../core/render.ts';
 import { shortList } from '../../core/short-list.ts';
+import {
+  type AdvisedCommand,
+  type Line,
+  linesOfText,
+  mapCommands,
+  mapMentions,
+  say,
+  type Text,
+  textOfLines,
+} from '../../core/text.ts';
 import { parseRanges } from '../../plan/slot-ranges.ts';
 import { listRanges } from '../../protocol/slots/slot-set.ts';
 import { unlessWrong } from '../usage/usage-error.ts';
@@ -29,30 +28,34 @@ import { printable } from './style.ts';
 
 const keptMs = 30 * 24 * 3600 * 1000;
 
-const slotList = /(?<![\w:.,-])\d+(?:-\d+)?(?:,\d+(?:-\d+)?){3,}(?![\w-])/g;
-
 /** `width`: of the terminal. A pipe keeps a line for each key, as scripts expect of redis-cli. */
 export function shortenLists(text: Text, width: number | undefined): Text {
   const short = mapCommands(
-    mapWords(text, (words) => words.replace(slotList, shortenSlots)),
+    mapMentions(text, (mention) => (mention.of === 'slots' ? mention.brief : undefined)),
     withRangeFile,
   );
   return width === undefined ? short : withKeysInOneLine(short, width);
 }
 
-/** Joins each list of keys into one line. It recognizes the lists by the layout that `keyLines` gives them. */
+/** Joins the items of each list into one line. */
 function withKeysInOneLine(text: Text, width: number): Text {
   const lines: Line[] = [];
   const names: string[] = [];
-  for (const line of [...linesOfText(text), []]) {
-    const [, name, more] =
-      (isVerbatim(line) && /^ {4}(?:- (.*)|and (\d+) more)$/s.exec(line[0] as string)) || [];
-    const endsList = name === undefined && names.length > 0;
-    if (endsList) lines.push([`    ${keysInOneLine(names.splice(0), Number(more ?? 0), width - 4)}`]);
-    if (name !== undefined) names.push(name);
-    else if (!endsList || more === undefined) lines.push(line);
+  const endList = (unnamed: number): void => {
+    if (names.length > 0)
+      lines.push({ pieces: [keysInOneLine(names.splice(0), unnamed, width - 4)], role: 'verbatim' });
+  };
+  for (const line of linesOfText(text)) {
+    const words = line.pieces.filter((piece) => typeof piece === 'string').join('');
+    if (line.role === 'item') names.push(words);
+    else if (line.role === 'unnamed' && names.length > 0) endList(Number(words));
+    else {
+      endList(0);
+      lines.push(line);
+    }
   }
-  return textOfLines(lines.slice(0, -1));
+  endList(0);
+  return textOfLines(lines);
 }
 
 /** The same with a last line that names the file. Nothing is left out if that cannot be written. */

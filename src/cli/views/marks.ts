@@ -1,5 +1,5 @@
 /** Marks a line as a success, a note, a warning or an error: by a word in a pipe, by a coloured sign on a terminal. */
-import { say, type Text } from '../../core/advice.ts';
+import { say, type Text } from '../../core/text.ts';
 import type { Session } from '../session.ts';
 
 const words = { done: '[OK]', note: '[NOTE]', warning: '[WARNING]', error: '[ERR]' };

@@ -2,7 +2,7 @@
 
 import type { Finding } from '../../cluster/findings/finding.ts';
 import type { Topology } from '../../cluster/model/topology.ts';
-import type { Text } from '../../core/advice.ts';
+import type { Text } from '../../core/text.ts';
 import type { Finished, TribEvent } from '../../events/events.ts';
 import type { Plan, Step } from '../../plan/plan.ts';
 import type { Session } from '../session.ts';
@@ -92,7 +92,7 @@ interface Seen {
 interface TerminalOutput<P extends Plan> {
   preview?(plan: P, topology: Topology): Preview;
   /** The last line, up to the duration: "Created the cluster in". */
-  ending?(event: Finished, steps: readonly Step[], settled?: Settled): string | undefined;
+  ending?(event: Finished, steps: readonly Step[], settled?: Settled): Text | undefined;
   readonly on?: EventLines;
   /** Ends with the problems that the last check found. */
   readonly showsRemaining?: boolean;
@@ -102,20 +102,20 @@ export type Settled = EventOf<'keys-settled'>;
 
 /** A plan as a terminal shows it before asking for confirmation. */
 export interface Preview {
-  readonly heading: string;
+  readonly heading: Text;
   /** Lists the steps. With "if-several", a single step replaces the heading. */
   readonly steps?: 'always' | 'if-several';
   readonly table?: readonly Column[];
   /** Replaces the heading and the table, except for redis-cli's command lines and for a pipe with --quiet. */
   readonly beforeAndAfter?: {
     /** `slots` are those that move, with their keys: "100 slots with 7 keys (about 1 kB)". */
-    heading(slots: string): string;
+    heading(slots: string): Text;
     /** What the plan does besides its moves, as sentences. */
-    readonly changes?: readonly string[];
+    readonly changes?: readonly Text[];
     readonly details?: readonly MasterColumn[];
   };
-  readonly warnings?: readonly string[];
-  readonly notes?: readonly string[];
+  readonly warnings?: readonly Text[];
+  readonly notes?: readonly Text[];
 }
 
 /** A column of a table in which a row stands for one master or several. */

@@ -3,10 +3,13 @@
 import type { Finding } from '../../cluster/findings/finding.ts';
 import { describeImpact } from '../../cluster/outages/impact.ts';
 import { outlookOf } from '../../cluster/outages/outlook.ts';
-import { mapWords, nothingChanged, type Text } from '../../core/advice.ts';
+import { adviceKey, nothingChanged } from '../../core/advice.ts';
+import { withFlagsOf } from '../../core/render.ts';
+import { capital } from '../../core/sentence.ts';
+import { say, type Text } from '../../core/text.ts';
 import type { Finished, TribEvent } from '../../events/events.ts';
 import { describeStep, type Step } from '../../plan/plan.ts';
-import { formatAddress } from '../../protocol/text/addresses.ts';
+import { formatAddress, mention } from '../../protocol/text/addresses.ts';
 import { readerOf } from '../access/advised-access.ts';
 import type { Session } from '../session.ts';
 import { checkLines } from './check-lines.ts';
@@ -15,7 +18,6 @@ import { labelled } from './marks.ts';
 import { clusterInfoLines } from './node-lines.ts';
 import { type EventOf, linesFor, listedPlan, type Output, type PipeOutput, type View } from './output.ts';
 import { stepLines } from './plan-lines.ts';
-import { capital } from './terminal/text.ts';
 
 /** redis-cli prints a dot for each key; limit them. */
 const maxDots = 100;
@@ -71,7 +73,7 @@ export class PipeView implements View {
         break;
       case 'step-started':
         if (event.index < event.count) this.#stepStarted(event.step);
-        else this.#print(`>>> ${capital(describeStep(event.step))}`);
+        else this.#print(say`>>> ${capital(describeStep(event.step))}`);
         break;
       case 'step-finished':
         if (joins(event.step)) this.#waitsForJoin = false;
@@ -89,7 +91,7 @@ export class PipeView implements View {
         break;
       }
       case 'retrying':
-        this.#retrying(`*** ${formatAddress(event.node)}: ${event.reason} (trying again)`);
+        this.#retrying(say`*** ${mention(event.node)}: ${event.reason} (trying again)`);
         break;
       case 'replied':
         this.#replied(event, own);
@@ -156,16 +158,16 @@ export class PipeView implements View {
   }
 
   /** Prints repeated reasons only once. */
-  #retrying(line: string): void {
-    if (!this.#retries.has(line)) this.#print(line);
-    this.#retries.add(line);
+  #retrying(line: Text): void {
+    if (!this.#retries.has(adviceKey(line))) this.#print(line);
+    this.#retries.add(adviceKey(line));
   }
 
   #stepStarted(step: Step): void {
     this.#waitsForJoin = joins(step);
     const first = !this.#started.has(step.kind);
     this.#started.add(step.kind);
-    this.#print(...(this.#lines.stepStarted?.(step, first) ?? [`>>> ${capital(describeStep(step))}`]));
+    this.#print(...(this.#lines.stepStarted?.(step, first) ?? [say`>>> ${capital(describeStep(step))}`]));
   }
 
   #finished(event: Finished): void {
@@ -191,8 +193,8 @@ export class PipeView implements View {
   }
 
   #printPlan(lines: readonly Text[]): void {
-    const { words } = readerOf(this.#session.sides);
-    this.#print(...lines.map((line) => mapWords(line, words)));
+    const reader = readerOf(this.#session.sides);
+    this.#print(...lines.map((line) => withFlagsOf(reader, line)));
   }
 }
 

@@ -2,7 +2,7 @@
 
 import { counted } from '../../core/counted.ts';
 import { exitCodes } from '../../core/errors.ts';
-import { rendered } from '../../core/render.ts';
+import { plainText, rendered } from '../../core/render.ts';
 import type { TribEvent } from '../../events/events.ts';
 import { eventFor } from '../../events/shown-events.ts';
 import type { Unavailable } from '../../plan/load-reports.ts';
@@ -45,7 +45,9 @@ function showNote({ severity, message }: EventOf<'note'>, session: Session): obj
 export function tableOf(table: readonly Column[], session: Session): string[] {
   if (session.isTerminal) return columns(table, session, 0);
   const ordered = [...table.slice(1), ...table.slice(0, 1)].filter(({ head }) => head !== '');
-  const rows = Array.from(table[0]?.cells ?? [], (_, row) => ordered.map(({ cells }) => cells[row] ?? ''));
+  const rows = Array.from(table[0]?.cells ?? [], (_, row) =>
+    ordered.map(({ cells }) => plainText(cells[row] ?? '')),
+  );
   return tableLines({ head: ordered.map(({ head }) => head), rows });
 }
 

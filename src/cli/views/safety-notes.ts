@@ -1,10 +1,11 @@
 /** Words the cost and the preflight of a plan. Terminals get shorter lists of nodes than pipes. */
 
-import { hintText, say, sentences } from '../../core/advice.ts';
+import { hintText } from '../../core/advice.ts';
 import { byteCount } from '../../core/byte-count.ts';
 import { counted } from '../../core/counted.ts';
 import { roughly, roughRange } from '../../core/duration.ts';
 import { span } from '../../core/short-list.ts';
+import { say, sentences } from '../../core/text.ts';
 import { note, type TribEvent, warning } from '../../events/events.ts';
 import type { Cost, DeniedCheck, MemoryEstimate, PreflightResult } from '../../plan/reports.ts';
 import type { Session } from '../session.ts';

@@ -1,8 +1,8 @@
 /** Output that `trib config` and `trib acl` share. */
 
 import type { SetupComparison } from '../../cluster/settings/setup-diff.ts';
-import type { Text } from '../../core/advice.ts';
 import { counted } from '../../core/counted.ts';
+import type { Text } from '../../core/text.ts';
 import type { Session } from '../session.ts';
 import { marked } from './marks.ts';
 import type { EventLines, StopTexts } from './output.ts';

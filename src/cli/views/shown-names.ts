@@ -2,16 +2,9 @@
 
 import { type NamedNode, shortNames } from '../../cluster/model/node-names.ts';
 import { hasAddress, nameOfNode } from '../../cluster/model/topology.ts';
-import { mapWords, type Text } from '../../core/advice.ts';
 import { groupBy } from '../../core/collections.ts';
-
-const addressPattern = String.raw`(?:\[[0-9a-f:.]+\]|[\w.-]+):\d+`;
-
-/** A quotation, which stays as it is; or, as group 1, an address or the short ID of a node without one. */
-const mention = new RegExp(
-  String.raw`"[^"\n]*"|(?<![^\s(])(${addressPattern}|[0-9a-f]{8}\.{3})(?=[.,;:)?]*(?:\s|$))`,
-  'g',
-);
+import { plainText } from '../../core/render.ts';
+import { mapMentions, type Text } from '../../core/text.ts';
 
 export class ShownNames {
   /** By what messages call the node. Nodes that have left stay. */
@@ -43,12 +36,12 @@ export class ShownNames {
     }
   }
 
-  inText<T extends Text>(text: T): T {
+  inText(text: Text): Text {
     return this.#replace(text, (name) => name);
   }
 
   /** A problem of one or two nodes may lie in their addresses, and its commands use them. So the first mention has both. */
-  inProblem<T extends Text>(text: T): T {
+  inProblem(text: Text): Text {
     const mentioned = new Set<string>();
     const short = this.#replace(text, (name, address) => mentioned.add(address) && name);
     if (mentioned.size > 2) return short;
@@ -57,16 +50,16 @@ export class ShownNames {
     );
   }
 
-  #replace<T extends Text>(text: T, shown: (name: string, address: string) => string): T {
+  #replace(text: Text, shown: (name: string, address: string) => string): Text {
     if (this.#names.size === 0) return text;
-    const inWords = (words: string): string =>
-      words.replace(mention, (found, address: string | undefined, at: number) => {
-        const name = this.#names.get(address ?? '');
-        // The text can have been through here before.
-        return name === undefined || words.endsWith(`${name.split(' ')[0]} (`, at)
-          ? found
-          : shown(name, found);
-      });
-    return mapWords(text, inWords) as T;
+    return mapMentions(text, ({ of, words }) => {
+      const name = of === 'node' ? this.#names.get(words) : undefined;
+      return name && shown(name, words);
+    });
   }
+}
+
+/** Returns a text as the terminal shows it, for a cell or a line that is not wrapped. */
+export function withShortNames(text: Text, names: ShownNames | undefined): string {
+  return plainText(names?.inText(text) ?? text);
 }

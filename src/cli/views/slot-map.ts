@@ -3,17 +3,13 @@
  * slots.
  */
 
-import {
-  type ClusterNode,
-  nameOfNode,
-  slotHolders,
-  slotOwners,
-  type Topology,
-} from '../../cluster/model/topology.ts';
+import { type ClusterNode, slotHolders, slotOwners, type Topology } from '../../cluster/model/topology.ts';
 import { openSlotsOf } from '../../cluster/slots/replica-slots.ts';
 import { counted } from '../../core/counted.ts';
+import { say, type Text } from '../../core/text.ts';
 import { SLOT_COUNT } from '../../protocol/slots/key-slot.ts';
 import { formatRanges } from '../../protocol/slots/slot-set.ts';
+import { mention } from '../../protocol/text/addresses.ts';
 import type { Colour, Paint } from './style.ts';
 
 const lineCount = 16;
@@ -61,7 +57,7 @@ export function slotCells(topology: Topology, { signOf }: MapSigns, cellCount: n
   return Array.from({ length: cellCount }, (_, cell) => cellAt(cell * slotsInCell)).join('');
 }
 
-export function slotMapLines(topology: Topology, paint: Paint): string[] {
+export function slotMapLines(topology: Topology, paint: Paint): Text[] {
   const masters = mastersInMap(topology);
   const signs = signsFor(masters.map(({ id }) => id));
   const painted = (cell: string): string => {
@@ -91,10 +87,10 @@ function legend(
   masters: readonly ClusterNode[],
   { signOf }: MapSigns,
   painted: (cell: string) => string,
-): string[] {
+): Text[] {
   const lines = masters.map((node) => {
     const sign = painted(signOf.get(node.id) ?? mixed);
-    return `${sign}  ${nameOfNode(node)}  ${counted(node.slotCount, 'slot')}  ${formatRanges(node.slots)}`;
+    return say`${sign}  ${mention(node)}  ${counted(node.slotCount, 'slot')}  ${formatRanges(node.slots)}`;
   });
   const missing = slotOwners(topology).filter((owner) => owner === undefined).length;
   if (missing > 0) lines.push(`${painted(uncovered)}  ${counted(missing, 'slot')} without a master`);

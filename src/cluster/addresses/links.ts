@@ -1,5 +1,6 @@
 /** Finds the links of the cluster bus that a node still lacks. Pure. */
-import { formatAddress } from '../../protocol/text/addresses.ts';
+import { say, type Text } from '../../core/text.ts';
+import { mention } from '../../protocol/text/addresses.ts';
 import { isFailing, isSettled } from '../model/merge.ts';
 import { type ClusterNode, lineIn, type NodeView } from '../model/topology.ts';
 
@@ -30,12 +31,12 @@ export function missingAmong(views: readonly NodeView[], nodes: readonly End[]):
   return nodes.flatMap((node, index) => missingLinks(views[index] as NodeView, node, nodes));
 }
 
-export function describeLink({ from, to, why }: MissingLink): string {
-  const [a, b] = [formatAddress(from.address), formatAddress(to.address)];
+export function describeLink({ from, to, why }: MissingLink): Text {
+  const [a, b] = [mention(from.address), mention(to.address)];
   return {
-    unknown: `${a} does not know ${b} (bus port ${to.busPort}) yet`,
-    handshake: `${a} gets no reply to its handshake from the bus port ${to.busPort} of ${b}`,
-    disconnected: `${a} is not connected to the bus port ${to.busPort} of ${b}`,
-    failing: `${a} still reports ${b} as failing`,
+    unknown: say`${a} does not know ${b} (bus port ${to.busPort}) yet`,
+    handshake: say`${a} gets no reply to its handshake from the bus port ${to.busPort} of ${b}`,
+    disconnected: say`${a} is not connected to the bus port ${to.busPort} of ${b}`,
+    failing: say`${a} still reports ${b} as failing`,
   }[why];
 }

@@ -1,7 +1,8 @@
 /** Finds the settings that keep one server from connecting to another. Pure. */
 
 import { shortList } from '../../core/short-list.ts';
-import { isLoopback } from '../../protocol/text/addresses.ts';
+import { joinText, say, type Text } from '../../core/text.ts';
+import { isLoopback, mention } from '../../protocol/text/addresses.ts';
 import { isRoutable, sharedBits } from '../../protocol/text/ips.ts';
 import { hasTrait } from '../../protocol/text/releases.ts';
 import { versionFrom } from '../../protocol/text/server-replies.ts';
@@ -17,8 +18,8 @@ export interface PathEnd {
 
 /** Two sentences without their full stops. */
 export interface PathFault {
-  readonly cause: string;
-  readonly remedy: string;
+  readonly cause: Text;
+  readonly remedy: Text;
 }
 
 /** For a connection that fails although no setting explains it. */
@@ -43,7 +44,7 @@ export function busFaults(ends: readonly PathEnd[]): PathFault[] {
   const secure = ends.filter(({ network }) => network.bus === 'tls');
   const plain = ends.filter(({ network }) => network.bus === 'plain');
   if (secure.length > 0 && plain.length > 0) {
-    const cause = `tls-cluster is yes on ${namesOfEnds(secure)}, but no on ${namesOfEnds(plain)}`;
+    const cause = say`tls-cluster is yes on ${namesOfEnds(secure)}, but no on ${namesOfEnds(plain)}`;
     return [{ cause, remedy: 'Start all nodes with the same tls-cluster' }];
   }
   const refused = secure.filter(({ network }) => network.lacksClientCertificate);
@@ -56,7 +57,7 @@ export function sourceFault({ name, network }: PathEnd, seenIp: string): PathFau
   if (boundIps === undefined || announcedIp !== '' || [...boundIps, ...clientIps].includes(seenIp))
     return undefined;
   return {
-    cause: `${name} connects to other nodes from ${seenIp}, but listens only on ${boundIps.join(', ')} (bind)`,
+    cause: say`${mention(name)} connects to other nodes from ${seenIp}, but listens only on ${boundIps.join(', ')} (bind)`,
     remedy: isLoopback(seenIp)
       ? 'Set cluster-announce-ip or bind-source-addr of each such node to the address on which it listens'
       : `Add ${seenIp} to its bind. Only if the other nodes are in the network of ${boundIps.join(', ')} too, set cluster-announce-ip or bind-source-addr instead`,
@@ -68,9 +69,9 @@ export function loopbackFault({ name, network }: PathEnd): PathFault | undefined
   const { announcedIp, boundIps } = network;
   const remedy = (setting: string): string => `Set ${setting} to an address that the other hosts can reach`;
   if (isLoopback(announcedIp))
-    return { cause: `${name} announces ${announcedIp}`, remedy: remedy('cluster-announce-ip') };
+    return { cause: say`${mention(name)} announces ${announcedIp}`, remedy: remedy('cluster-announce-ip') };
   if (announcedIp !== '' || boundIps?.every(isLoopback) !== true) return undefined;
-  return { cause: `${name} listens only on ${boundIps.join(', ')}`, remedy: remedy('bind') };
+  return { cause: say`${mention(name)} listens only on ${boundIps.join(', ')}`, remedy: remedy('bind') };
 }
 
 /** For a node that the operator has named by `givenIp`. */
@@ -84,7 +85,7 @@ export function bindOrderFault({ name, network }: PathEnd, givenIp: string): Pat
   )
     return undefined;
   return {
-    cause: `${name} connects to other nodes from ${pin.ip}, the first address of its bind`,
+    cause: say`${mention(name)} connects to other nodes from ${pin.ip}, the first address of its bind`,
     remedy: 'Change the order in bind, or set cluster-announce-ip',
   };
 }
@@ -103,7 +104,7 @@ export function loopbackSourceFault(ends: readonly PathEnd[]): PathFault | undef
   const names = ends.filter(connectsFromLoopback).map(({ name }) => name);
   if (names.length === 0) return undefined;
   return {
-    cause: `bind begins with a loopback address on ${shortList(names)}. Redis 6 connects from there, so nodes on the same host send clients to that address`,
+    cause: say`bind begins with a loopback address on ${shortList(names.map(mention))}. Redis 6 connects from there, so nodes on the same host send clients to that address`,
     remedy:
       'Set cluster-announce-ip on each, which needs no restart, or put the loopback address last in bind',
   };
@@ -121,8 +122,8 @@ export function otherNetworkFault(
   const pin = pinOf(network);
   if (pin === undefined || sharedBits(pin.ip, seenIp) <= sharedBits(pin.ip, usualIp)) return undefined;
   return {
-    cause: `${name} is at ${pin.ip} because of its ${pin.setting}, so it lists the other nodes in that network too`,
-    remedy: `Set ${pin.setting} of ${name} to its address in the network of the other nodes, and restart it`,
+    cause: say`${mention(name)} is at ${pin.ip} because of its ${pin.setting}, so it lists the other nodes in that network too`,
+    remedy: say`Set ${pin.setting} of ${mention(name)} to its address in the network of the other nodes, and restart it`,
   };
 }
 
@@ -144,7 +145,7 @@ export function replicationFault(replica: PathEnd, master: PathEnd): PathFault |
   if (!replica.knowsOnePort || replication === bus || master.network.announcedPorts.plain !== 0)
     return dataFault(replica, master, replication, 'tls-replication');
   return {
-    cause: `tls-replication differs from tls-cluster on ${replica.name}, which needs Redis 7.2 or newer`,
+    cause: say`tls-replication differs from tls-cluster on ${mention(replica.name)}, which needs Redis 7.2 or newer`,
     remedy: `Set tls-replication ${switches[bus]} on all nodes`,
   };
 }
@@ -157,7 +158,7 @@ function dataFault(from: PathEnd, to: PathEnd, transport: Transport, setting: st
   // A proxy at an announced port may add or remove TLS.
   if (ports[transport] === 0 && [0, ports[other]].includes(announcedPorts[transport]))
     return {
-      cause: `${from.name} has ${setting} ${switches[transport]}, but ${to.name} has ${other === 'tls' ? 'only a' : 'no'} tls-port`,
+      cause: say`${mention(from.name)} has ${setting} ${switches[transport]}, but ${mention(to.name)} has ${other === 'tls' ? 'only a' : 'no'} tls-port`,
       remedy: `Set ${setting} ${switches[other]} on all nodes`,
     };
   const isRefused = transport === 'tls' && verifiesClients && from.network.lacksClientCertificate;
@@ -166,12 +167,15 @@ function dataFault(from: PathEnd, to: PathEnd, transport: Transport, setting: st
 
 function certificateFault(ends: readonly PathEnd[]): PathFault {
   return {
-    cause: `the tls-cert-file of ${namesOfEnds(ends)} is valid only for servers, but nodes also connect as clients`,
+    cause: say`the tls-cert-file of ${namesOfEnds(ends)} is valid only for servers, but nodes also connect as clients`,
     remedy:
       'Use certificates with the extended key usages serverAuth and clientAuth, or set tls-client-cert-file and tls-client-key-file',
   };
 }
 
-function namesOfEnds(ends: readonly PathEnd[]): string {
-  return ends.map(({ name }) => name).join(', ');
+function namesOfEnds(ends: readonly PathEnd[]): Text {
+  return joinText(
+    ends.map(({ name }) => mention(name)),
+    ', ',
+  );
 }

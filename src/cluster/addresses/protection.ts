@@ -4,10 +4,11 @@
  */
 
 import type { Remedy } from '../../core/advice.ts';
+import { say } from '../../core/text.ts';
+import { mention } from '../../protocol/text/addresses.ts';
 import { inProtectedMode, protectedModeRemedy } from '../../protocol/text/protected-mode.ts';
 import { type Finding, finding } from '../findings/finding.ts';
 import type { ClusterNode } from '../model/topology.ts';
-import { nameOfNode } from '../model/topology.ts';
 import type { Users } from '../settings/acl-users.ts';
 
 /** `isOpen`: the default user needs no password. */
@@ -28,7 +29,7 @@ export function unprotectRemedy({ id, address }: Pick<ClusterNode, 'id' | 'addre
 
 /** For a node that answers trib. */
 export function protectedFinding(node: ClusterNode): Finding {
-  const [message, remedies] = [`Node ${nameOfNode(node)} ${inProtectedMode}.`, [unprotectRemedy(node)]];
+  const [message, remedies] = [say`Node ${mention(node)} ${inProtectedMode}.`, [unprotectRemedy(node)]];
   const found = finding('protected-mode', node.slotCount > 0 ? 'error' : 'warning', message, [node]);
   return { ...found, remedies, cure: remedies };
 }

@@ -1,5 +1,7 @@
 /** Reports addresses of nodes that their peers or clients cannot use. Pure. */
 
+import { say } from '../../core/text.ts';
+import { mention } from '../../protocol/text/addresses.ts';
 import { isRoutable } from '../../protocol/text/ips.ts';
 import { networkOf } from '../addresses/endpoints.ts';
 import {
@@ -15,7 +17,6 @@ import {
   type ClusterNode,
   distinctViews,
   lineIn,
-  nameOfNode,
   namesOf,
   type Topology,
   viewsOf,
@@ -32,9 +33,9 @@ export function findAddressProblems(topology: Topology): Finding[] {
       (view) => listedIp(view, node.id),
       (views) => (views.length > 10 ? listNodes(views) : namesOf(views)),
     );
-    const message = `Clients get different addresses for ${nameOfNode(node)}: ${ips}.`;
+    const message = say`Clients get different addresses for ${mention(node)}: ${ips ?? ''}.`;
     const found = finding('address-mismatch', 'warning', message, [node]);
-    return fault ? { ...found, remedies: [inspect(`${fault.cause}. ${fault.remedy}`)] } : found;
+    return fault ? { ...found, remedies: [inspect(say`${fault.cause}. ${fault.remedy}`)] } : found;
   });
   // On a single host, all peers agree on the loopback address.
   const onLoopback = mismatches.length > 0 ? [] : listedAtLoopback(topology);
@@ -83,7 +84,7 @@ function unusableAddress(
   nodes: readonly ClusterNode[],
   effect = 'Links of the cluster bus cannot be opened',
 ): Finding {
-  const message = `${effect}: ${cause}.`;
+  const message = say`${effect}: ${cause}.`;
   const remedies = [inspect(remedy)];
   return {
     ...finding('unusable-address', 'warning', message, nodes),

@@ -2,9 +2,11 @@
 
 import { advice, type Remedy } from '../../core/advice.ts';
 import { groupBy } from '../../core/collections.ts';
+import { say, type Text } from '../../core/text.ts';
+import { mention } from '../../protocol/text/addresses.ts';
 import type { Validity } from '../../protocol/text/validity.ts';
 import { type Finding, finding, listNodes } from '../findings/finding.ts';
-import { type ClusterNode, inOrder, nameOfNode, type Topology } from '../model/topology.ts';
+import { type ClusterNode, inOrder, type Topology } from '../model/topology.ts';
 import { inspect, redisCli, seedsOf } from '../remedies/remedy.ts';
 
 const warningMs = 14 * 24 * 3600 * 1000;
@@ -44,7 +46,7 @@ function renewals(topology: Topology, nodes: readonly ClusterNode[]): Remedy[] {
   if (nodes.some(({ view }) => view === undefined))
     return nodes.map((node) =>
       inspect(
-        `Renew the files of ${nameOfNode(node)}, and set its tls-cert-file again`,
+        say`Renew the files of ${mention(node)}, and set its tls-cert-file again`,
         redisCli(node, '--insecure', 'config', 'set', 'tls-cert-file', 'FILE'),
       ),
     );
@@ -60,12 +62,12 @@ function endOf(node: ClusterNode): number {
   return validityAt(node)?.untilMs ?? Number.POSITIVE_INFINITY;
 }
 
-function describe(nodes: readonly ClusterNode[], hasExpired: boolean, authority: string | undefined): string {
+function describe(nodes: readonly ClusterNode[], hasExpired: boolean, authority: string | undefined): Text {
   const end = `${new Date(Math.min(...nodes.map(endOf))).toISOString().slice(0, 16).replace('T', ' at ')} UTC`;
   const ends = `${hasExpired ? 'expired' : 'expires'} on ${end}`;
   if (authority !== undefined)
-    return `The TLS certificate of the authority "${authority}" ${ends}. No connection to ${listNodes(nodes)} can be verified without it.`;
+    return say`The TLS certificate of the authority "${authority}" ${ends}. No connection to ${listNodes(nodes)} can be verified without it.`;
   return nodes.length === 1
-    ? `The TLS certificate of ${listNodes(nodes)} ${ends}.`
-    : `The TLS certificates of ${listNodes(nodes)} ${hasExpired ? 'have expired' : 'expire soon'}, the first on ${end}.`;
+    ? say`The TLS certificate of ${listNodes(nodes)} ${ends}.`
+    : say`The TLS certificates of ${listNodes(nodes)} ${hasExpired ? 'have expired' : 'expire soon'}, the first on ${end}.`;
 }

@@ -1,9 +1,11 @@
 /** Finds nodes to which clients cannot be redirected, by comparing what the nodes announce for clients. Pure. */
+
 import { groupBy } from '../../core/collections.ts';
-import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
+import { say } from '../../core/text.ts';
+import { type Address, formatAddress, mention } from '../../protocol/text/addresses.ts';
 import type { Network } from '../addresses/endpoints.ts';
 import type { PathFault } from '../addresses/paths.ts';
-import { lineIn, type NodeView, nameOfNode } from '../model/topology.ts';
+import { lineIn, type NodeView } from '../model/topology.ts';
 
 export interface Announcer {
   readonly view: NodeView;
@@ -21,17 +23,17 @@ export function clientFaults(nodes: readonly Announcer[]): Map<string, PathFault
   const byAddress = groupBy(nodes, (node) => formatAddress(addressOf(node)));
   const setting = usesHostnames ? 'cluster-announce-hostname' : 'cluster-announce-client-ipv4 or -ipv6';
   const faultOf = (node: Announcer): PathFault | undefined => {
-    const [name, address] = [nameOfNode(node.view), addressOf(node)];
+    const [name, address] = [mention(node.view), addressOf(node)];
     if (!usesHostnames && !node.network?.clientIps.includes(address.host)) return undefined;
     if (address.host === '')
       return {
-        cause: `other nodes redirect to hostnames, and ${name} has none`,
+        cause: say`other nodes redirect to hostnames, and ${name} has none`,
         remedy: `Set its ${setting}`,
       };
     const twin = byAddress.get(formatAddress(address))?.find((other) => other !== node);
     return (
       twin && {
-        cause: `${name} and ${nameOfNode(twin.view)} both announce ${formatAddress(address)}`,
+        cause: say`${name} and ${mention(twin.view)} both announce ${mention(address)}`,
         remedy: `Give each its own ${setting}`,
       }
     );

@@ -1,10 +1,13 @@
 /** Finds nodes whose clients use up their connections or their memory. Pure. */
+
 import { advice, type Remedy } from '../../core/advice.ts';
 import { byteCount } from '../../core/byte-count.ts';
 import { sumOf } from '../../core/collections.ts';
+import { say } from '../../core/text.ts';
+import { mention } from '../../protocol/text/addresses.ts';
 import { type InfoFields, infoNumber } from '../../protocol/text/info.ts';
 import { type Finding, finding } from '../findings/finding.ts';
-import { nameOfNode, type Topology } from '../model/topology.ts';
+import type { Topology } from '../model/topology.ts';
 import { inspect, seedsOf } from '../remedies/remedy.ts';
 import { isNearLimit, memoryOf } from '../settings/memory.ts';
 
@@ -50,11 +53,11 @@ export function findClientLimits(topology: Topology): Finding[] {
         finding(
           'many-clients',
           'warning',
-          `Node ${nameOfNode(node)} uses ${used} of its ${limit} connections (maxclients).`,
+          say`Node ${mention(node)} uses ${used} of its ${limit} connections (maxclients).`,
           [node],
         ),
       filled !== undefined &&
-        finding('client-buffers', 'warning', `Node ${nameOfNode(node)} is full: ${filled}.`, [node]),
+        finding('client-buffers', 'warning', say`Node ${mention(node)} is full: ${filled}.`, [node]),
     ];
     return found.flatMap((one) => (one ? { ...one, remedies: [findClientsRemedy(seedsOf(topology))] } : []));
   });

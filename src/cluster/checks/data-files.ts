@@ -3,6 +3,7 @@
 import { posix } from 'node:path';
 import { orWithFlag, type Remedy } from '../../core/advice.ts';
 import { groupBy } from '../../core/collections.ts';
+import { say } from '../../core/text.ts';
 import { isLoopback } from '../../protocol/text/addresses.ts';
 import type { InfoFields } from '../../protocol/text/info.ts';
 import { type Finding, finding, listNodes } from '../findings/finding.ts';
@@ -104,7 +105,7 @@ export function sharedFiles(all: readonly DataFiles[], kinds: readonly FileKind[
       // A server with an append only file does not load its RDB file.
       const isLoaded = kind !== 'RDB file' || sharing.some(({ writes }) => !writes['append only file']);
       const risk = isLoaded ? 'a restart can lose their keys' : 'their snapshots overwrite each other';
-      const message = `Nodes ${listNodes(nodes)} write the same ${kind}, ${group[0].paths[kind]}, so ${risk}.`;
+      const message = say`Nodes ${listNodes(nodes)} write the same ${kind}, ${group[0].paths[kind]}, so ${risk}.`;
       return { ...finding('shared-data-file', 'warning', message, nodes), remedies: [separateFiles] };
     });
   });

@@ -6,6 +6,7 @@
 import { advice, type Remedy } from '../../core/advice.ts';
 import { groupBy } from '../../core/collections.ts';
 import { listOf } from '../../core/counted.ts';
+import { joinText, say, type Text } from '../../core/text.ts';
 import { type Finding, finding, listNodes } from '../findings/finding.ts';
 import { answeringNodes, type ClusterNode, type NodeView, type Topology } from '../model/topology.ts';
 import { shortVersion } from '../model/versions.ts';
@@ -45,10 +46,15 @@ export function isOfTemporarySetting({ setting }: Pick<Finding, 'severity' | 'se
 export function describeValues<Node>(
   nodes: readonly Node[],
   valueIn: (node: Node) => string | number | undefined,
-  names: (nodes: readonly Node[]) => string,
-): string | undefined {
+  names: (nodes: readonly Node[]) => Text,
+): Text | undefined {
   const groups = [...grouped(nodes, valueIn)];
-  return groups.length < 2 ? undefined : groups.map(([value, its]) => `${value} on ${names(its)}`).join('; ');
+  return groups.length < 2
+    ? undefined
+    : joinText(
+        groups.map(([value, its]) => say`${String(value)} on ${names(its)}`),
+        '; ',
+      );
 }
 
 interface Configured {
@@ -74,7 +80,7 @@ function differing(name: string, nodes: readonly ClusterNode[], seeds: string): 
       : 'Set it everywhere';
   const remedy = inspect(text, advice`trib config set ${seeds} ${name} VALUE`);
   return [
-    { ...drift(`Setting ${name} is not the same everywhere: ${values}.`, nodes, remedy), setting: name },
+    { ...drift(say`Setting ${name} is not the same everywhere: ${values}.`, nodes, remedy), setting: name },
   ];
 }
 
@@ -87,12 +93,12 @@ function differingPasswords(nodes: readonly ClusterNode[], seeds: string): Findi
   if (areDifferent) {
     const [first = []] = passwords.values();
     const others = nodes.filter((node) => !first.includes(node));
-    const message = `Setting requirepass of ${listNodes(others)} is not that of ${listNodes(first)}.`;
+    const message = say`Setting requirepass of ${listNodes(others)} is not that of ${listNodes(first)}.`;
     found.push(drift(message, nodes, set('requirepass')));
   }
   const cannotFollow = nodes.filter((node) => lacksPasswordOf(node, node));
   if (cannotFollow.length > 0) {
-    const message = `Setting masterauth of ${listNodes(cannotFollow)} is not the password of the nodes: they cannot replicate from a new master after a failover.`;
+    const message = say`Setting masterauth of ${listNodes(cannotFollow)} is not the password of the nodes: they cannot replicate from a new master after a failover.`;
     // masterauth follows requirepass, and no single one suits different passwords.
     found.push(drift(message, cannotFollow, set(areDifferent ? 'requirepass' : 'masterauth')));
   }
@@ -128,11 +134,13 @@ function differingUsers(all: readonly ClusterNode[], seeds: string): Finding[] {
           name !== 'default' || view?.settings?.get('requirepass') === model?.settings?.get('requirepass'),
       );
       return [
-        ...(missing.length === 0 ? [] : [`${listOf('ACL user', missing)}: missing on ${listNodes(nodes)}.`]),
+        ...(missing.length === 0
+          ? []
+          : [say`${listOf('ACL user', missing)}: missing on ${listNodes(nodes)}.`]),
         ...(changed.length === 0
           ? []
           : [
-              `${listOf('ACL user', changed)}: different on ${listNodes(nodes)} than on ${listNodes(models)}.`,
+              say`${listOf('ACL user', changed)}: different on ${listNodes(nodes)} than on ${listNodes(models)}.`,
             ]),
       ].map((message) => drift(message, nodes, ...remedies));
     });
@@ -142,7 +150,7 @@ function differingUsers(all: readonly ClusterNode[], seeds: string): Finding[] {
 function mixedVersions(nodes: readonly ClusterNode[]): Finding[] {
   const versions = describeValues(nodes, ({ view }) => shortVersion(view), listNodes);
   if (versions === undefined) return [];
-  return [finding('configuration-drift', 'note', `Nodes run different versions: ${versions}.`, nodes)];
+  return [finding('configuration-drift', 'note', say`Nodes run different versions: ${versions}.`, nodes)];
 }
 
 /** Groups nodes by value, leaving out nodes without one. */
@@ -152,6 +160,6 @@ function grouped<Node>(nodes: readonly Node[], valueIn: (node: Node) => unknown)
   return groups;
 }
 
-function drift(message: string, nodes: readonly ClusterNode[], ...remedies: Remedy[]): Finding {
+function drift(message: Text, nodes: readonly ClusterNode[], ...remedies: Remedy[]): Finding {
   return { ...finding('configuration-drift', 'warning', message, nodes), remedies };
 }

@@ -3,9 +3,11 @@
  * Source: Redis 7.0 cluster.c clusterHandleSlaveFailover.
  */
 
+import { joinText, say } from '../../core/text.ts';
+import { mention } from '../../protocol/text/addresses.ts';
 import { type Finding, finding } from '../findings/finding.ts';
 import { isUp } from '../model/node-state.ts';
-import { type ClusterNode, nameOfNode, replicasOf, slotHolders, type Topology } from '../model/topology.ts';
+import { type ClusterNode, replicasOf, slotHolders, type Topology } from '../model/topology.ts';
 import { hasSynced } from '../outages/copies.ts';
 import { inspect, redisCli } from '../remedies/remedy.ts';
 import { isGettingCopy } from './sync-failure.ts';
@@ -22,8 +24,11 @@ export function findIneligibleReplicas(topology: Topology): Finding[] {
     const replicas = replicasOf(topology, master.id).filter(isUp);
     const reasons = replicas.map((replica) => whyIneligible(topology, replica));
     if (replicas.length === 0 || reasons.includes(undefined)) return [];
-    const list = replicas.map((replica, index) => `${nameOfNode(replica)} ${reasons[index]}`).join('; ');
-    const message = `No replica replaces master ${nameOfNode(master)} automatically: ${list}.`;
+    const list = joinText(
+      replicas.map((replica, index) => say`${mention(replica)} ${reasons[index] ?? ''}`),
+      '; ',
+    );
+    const message = say`No replica replaces master ${mention(master)} automatically: ${list}.`;
     const barred = replicas.find((replica) => isBarred(replica) && replica.view?.masterLinkUp !== false);
     // A replica that is allowed to replace a failed master does so at once, whatever its data.
     const allow = barred && isUp(master) && redisCli(barred, 'config', 'set', noFailover, 'no');

@@ -4,7 +4,9 @@
  * Source: Redis 7.0 server.c processCommand, writeCommandsDeniedByDiskError.
  */
 
-import { advice, type Remedy, say } from '../../core/advice.ts';
+import { advice, type Remedy } from '../../core/advice.ts';
+import { say } from '../../core/text.ts';
+import { mention } from '../../protocol/text/addresses.ts';
 import { type InfoFields, infoKeyCount, infoNumber, infoVolatileKeys } from '../../protocol/text/info.ts';
 import { serverHasBug } from '../../protocol/text/server-bugs.ts';
 import { type Finding, finding } from '../findings/finding.ts';
@@ -34,7 +36,7 @@ export function findRefusedWrites(topology: Topology): Finding[] {
   const seed = seedsOf(topology);
   return mastersOf(topology).flatMap((node) =>
     writeObstaclesOf(node, seed).map(({ severity, predicate, remedy }) => ({
-      ...finding('refuses-writes', severity, `Master ${nameOfNode(node)} ${predicate}.`, [node]),
+      ...finding('refuses-writes', severity, say`Master ${mention(node)} ${predicate}.`, [node]),
       remedies: [remedy],
     })),
   );

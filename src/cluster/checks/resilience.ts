@@ -6,15 +6,10 @@
 import { advice, type Remedy } from '../../core/advice.ts';
 import { groupBy } from '../../core/collections.ts';
 import { counted } from '../../core/counted.ts';
+import { say } from '../../core/text.ts';
+import { mention } from '../../protocol/text/addresses.ts';
 import { type Finding, finding } from '../findings/finding.ts';
-import {
-  type ClusterNode,
-  nameOfNode,
-  nodeById,
-  replicasOf,
-  slotHolders,
-  type Topology,
-} from '../model/topology.ts';
+import { type ClusterNode, nodeById, replicasOf, slotHolders, type Topology } from '../model/topology.ts';
 import { tolerableLagBytes } from '../outages/copies.ts';
 import {
   advisedPromotions,
@@ -43,17 +38,17 @@ function replicasBehind(topology: Topology): Finding[] {
     const { view } = node;
     if (view === undefined || view.masterLinkUp !== true) return [];
     const master = nodeById(topology, node.masterId ?? '');
-    const name = `Replica ${nameOfNode(node)}`;
+    const name = say`Replica ${mention(node)}`;
     const { offset, silentSeconds } = view.replication;
     const ahead = master?.view?.replication.offset;
     const lagBytes = offset === undefined || ahead === undefined ? 0 : ahead - offset;
     if (lagBytes > tolerableLagBytes && master !== undefined) {
-      const message = `${name} is ${(lagBytes / 1e6).toFixed(1)} MB behind its master ${nameOfNode(master)}.`;
+      const message = say`${name} is ${(lagBytes / 1e6).toFixed(1)} MB behind its master ${mention(master)}.`;
       return [finding('replica-behind', 'warning', message, [node])];
     }
     const pingSeconds = Math.max(10, Number(master?.view?.settings?.get('repl-ping-replica-period') ?? 0));
     if (silentSeconds === undefined || silentSeconds <= tolerableMissedPings * pingSeconds) return [];
-    const message = `${name} has received nothing from its master for ${silentSeconds} s.`;
+    const message = say`${name} has received nothing from its master for ${silentSeconds} s.`;
     return [finding('replica-behind', 'warning', message, [node])];
   });
 }
@@ -64,7 +59,7 @@ function replicasBesideMaster(topology: Topology): Finding[] {
     return topology.nodes.flatMap((node) => {
       const master = nodeById(topology, node.masterId ?? '');
       if (master === undefined || placeOf(master, kind) !== placeOf(node, kind)) return [];
-      const message = `Replica ${nameOfNode(node)} is ${preposition} the ${kind} of its master ${nameOfNode(master)}: ${nameOfPlace(node, kind)}.`;
+      const message = say`Replica ${mention(node)} is ${preposition} the ${kind} of its master ${mention(master)}: ${nameOfPlace(node, kind)}.`;
       const remedies = separatingRemedies(topology, node, kind);
       return [
         { ...finding('replica-beside-master', 'warning', message, [node]), ...(remedies && { remedies }) },

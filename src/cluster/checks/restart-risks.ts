@@ -1,9 +1,11 @@
 /** Decides whether a node can be restarted now, and what that costs. Needs a survey with settings. Pure. */
 
-import { advice, asAlternative, joinText, say, withFlag } from '../../core/advice.ts';
+import { advice, asAlternative, withFlag } from '../../core/advice.ts';
 import { counted } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
 import { withoutFullStop } from '../../core/sentence.ts';
+import { distinctTexts, joinText, say, type Text } from '../../core/text.ts';
+import { mention } from '../../protocol/text/addresses.ts';
 import { infoVolatileKeys } from '../../protocol/text/info.ts';
 import { rdbVersionOf } from '../../protocol/text/releases.ts';
 import { versionFrom } from '../../protocol/text/server-replies.ts';
@@ -11,7 +13,7 @@ import type { Finding, FindingKind } from '../findings/finding.ts';
 import { findProblems } from '../findings/health.ts';
 import { describeState, isUp } from '../model/node-state.ts';
 import { missingFor, whyBehind } from '../model/readiness.ts';
-import { type ClusterNode, nameOfNode, nodeById, replicasOf, type Topology } from '../model/topology.ts';
+import { type ClusterNode, nodeById, replicasOf, type Topology } from '../model/topology.ts';
 import { seedsOf } from '../remedies/remedy.ts';
 import { skipsOwnFiles } from '../settings/persistence.ts';
 import { isOpen } from '../settings/setup.ts';
@@ -27,15 +29,15 @@ export function blockingFindings(topology: Topology): Finding[] {
 }
 
 /** Why the cluster cannot spare a node now, without a full stop. The node `nextId` need not be in sync. */
-export function whyUnsteady(topology: Topology, nextId?: string): string | undefined {
+export function whyUnsteady(topology: Topology, nextId?: string): Text | undefined {
   const absent = topology.nodes.find((node) => !isUp(node));
-  if (absent !== undefined) return `${nameOfNode(absent)} ${describeState(topology, absent)}`;
+  if (absent !== undefined) return say`${mention(absent)} ${describeState(topology, absent)}`;
   const unsynced = topology.nodes.flatMap((node) => {
     const master = nodeById(topology, node.masterId ?? '');
     // Only its own upgrade lets a replica read the snapshot of a newer master.
     if (master === undefined || node.id === nextId || formatOf(node) < formatOf(master)) return [];
     const reason = whyBehind(node.view, master.id, undefined);
-    return reason === undefined ? [] : [`${nameOfNode(node)} is not in sync: ${reason}`];
+    return reason === undefined ? [] : [say`${mention(node)} is not in sync: ${reason}`];
   });
   const [blocking] = blockingFindings(topology);
   if (blocking !== undefined) return withoutFullStop(blocking.message);
@@ -51,16 +53,16 @@ export function isLoneMaster(topology: Topology, { id, slotCount }: ClusterNode)
 }
 
 /** A sentence if clients get errors while the node restarts. */
-export function downtimeOf(topology: Topology, node: ClusterNode): string | undefined {
+export function downtimeOf(topology: Topology, node: ClusterNode): Text | undefined {
   if (isLoneMaster(topology, node))
-    return `${nameOfNode(node)} has no replica, so its slots are unavailable while it restarts.`;
+    return say`${mention(node)} has no replica, so its slots are unavailable while it restarts.`;
   const master = nodeById(topology, node.masterId ?? node.id);
   if (master === undefined || master.slotCount === 0) return undefined;
   if (master.view?.settings === undefined && master.view?.info?.has('min_slaves_good_slaves') === true)
-    return `The shard of ${nameOfNode(master)} may refuse writes while one of its nodes restarts: it has min-replicas-to-write, and denies CONFIG GET.`;
+    return say`The shard of ${mention(master)} may refuse writes while one of its nodes restarts: it has min-replicas-to-write, and denies CONFIG GET.`;
   const needed = Number(master.view?.settings?.get('min-replicas-to-write') ?? 0);
   if (needed < replicasOf(topology, master.id).length) return undefined;
-  return `The shard of ${nameOfNode(master)} refuses writes while one of its nodes restarts: min-replicas-to-write is ${needed}.`;
+  return say`The shard of ${mention(master)} refuses writes while one of its nodes restarts: min-replicas-to-write is ${needed}.`;
 }
 
 /** False also if the node denies CONFIG GET and has no append only file. */
@@ -69,17 +71,17 @@ export function isPersistent({ view }: ClusterNode): boolean {
 }
 
 /** A sentence if the only copy of some keys ends with the process. */
-export function dataLossOf(topology: Topology, node: ClusterNode): string | undefined {
+export function dataLossOf(topology: Topology, node: ClusterNode): Text | undefined {
   const keys = node.view?.keyCount ?? 0;
   if (keys === 0 || !isLoneMaster(topology, node)) return undefined;
   if (skipsOwnFiles(node.view?.settings))
-    return `${nameOfNode(node)} has no replica, and preload-file makes it skip its own files, so a restart discards every write since its start.`;
+    return say`${mention(node)} has no replica, and preload-file makes it skip its own files, so a restart discards every write since its start.`;
   if (isPersistent(node)) return undefined;
   const why =
     node.view?.settings === undefined
       ? 'has no append only file and denies CONFIG GET save, so a restart may discard'
       : 'has neither a replica nor persistence, so a restart discards';
-  return `${nameOfNode(node)} ${why} its ${counted(keys, 'key')}.`;
+  return say`${mention(node)} ${why} its ${counted(keys, 'key')}.`;
 }
 
 /** Keys that cannot expire during a restart. */
@@ -127,7 +129,7 @@ export function refuseRisks(
       ? [asAlternative(withFlag('To discard the keys, add --allow-data-loss.', '--allow-data-loss'))]
       : []),
   ];
-  throw new TribError('unsafe', joinText([...new Set(downtimes), ...losses]), {
+  throw new TribError('unsafe', joinText([...distinctTexts(downtimes), ...losses]), {
     reason: losses.length > 0 ? 'data-at-risk' : 'service-at-risk',
     hint: hints,
   });

@@ -1,10 +1,11 @@
 /** Finds masters that lack a search index of other servers, and says how to create it. Pure. */
-import { advice, hintText, plusFlags, type Remedy, say, type Text } from '../../core/advice.ts';
+import { advice, adviceKey, hintText, plusFlags, type Remedy } from '../../core/advice.ts';
 import { groupBy } from '../../core/collections.ts';
+import { joinText, say, type Text } from '../../core/text.ts';
 import { hiddenByInfo } from '../../protocol/modules/index-definition.ts';
 import { moduleNamed } from '../../protocol/modules/known.ts';
 import { type Modules, searchModuleIn } from '../../protocol/modules/loaded.ts';
-import { formatAddress } from '../../protocol/text/addresses.ts';
+import { formatAddress, mention } from '../../protocol/text/addresses.ts';
 import type { ClusterNode } from '../model/topology.ts';
 import { inspect } from '../remedies/remedy.ts';
 
@@ -33,16 +34,19 @@ export function indexesOn(hosts: readonly ModuleHost[]): string[] {
 export function findIndexGaps(wanted: readonly string[], masters: readonly ModuleHost[]): IndexGap[] {
   const lacking = (index: string): ModuleHost[] =>
     masters.filter(({ indexes }) => indexes?.includes(index) === false);
-  const groups = groupBy([...new Set(wanted)].sort(), (index) => namesOfHosts(lacking(index)));
-  groups.delete('');
+  const groups = groupBy([...new Set(wanted)].sort(), (index) => adviceKey(namesOfHosts(lacking(index))));
+  groups.delete(adviceKey(''));
   return [...groups.values()].map((indexes) => ({ indexes, masters: lacking(indexes[0] ?? '') }));
 }
 
-export function namesOfHosts(hosts: readonly ModuleHost[]): string {
-  return hosts
-    .map(({ address }) => formatAddress(address))
-    .sort()
-    .join(', ');
+export function namesOfHosts(hosts: readonly ModuleHost[]): Text {
+  return joinText(
+    hosts
+      .map(({ address }) => formatAddress(address))
+      .sort()
+      .map(mention),
+    ', ',
+  );
 }
 
 /** "search index a", "search indexes a, b" */
@@ -50,22 +54,22 @@ export function namesOfIndexes(indexes: readonly string[]): string {
   return `search ${indexes.length > 1 ? 'indexes' : 'index'} ${indexes.join(', ')}`;
 }
 
-export function describeGap({ indexes, masters }: IndexGap): string {
+export function describeGap({ indexes, masters }: IndexGap): Text {
   const verb = masters.length > 1 ? 'lack' : 'lacks';
-  return `${namesOfHosts(masters)} ${verb} the ${namesOfIndexes(indexes)}: searches will fail, or miss the documents there.`;
+  return say`${namesOfHosts(masters)} ${verb} the ${namesOfIndexes(indexes)}: searches will fail, or miss the documents there.`;
 }
 
 /** One sentence, or none if all indexes are known. */
-export function describeUnlisted(hosts: readonly ModuleHost[]): string[] {
+export function describeUnlisted(hosts: readonly ModuleHost[]): Text[] {
   const names = namesOfHosts([...new Set(hosts)].filter(({ indexes }) => indexes === undefined));
-  return names === '' ? [] : [`The search indexes of ${names} are unknown, because FT._LIST was refused.`];
+  return names === '' ? [] : [say`The search indexes of ${names} are unknown, because FT._LIST was refused.`];
 }
 
 export function remediesOfGap({ indexes, masters, definitions }: IndexGap): Remedy[] {
   const bare = masters.filter(({ modules }) => searchModuleIn(modules) === undefined);
   // The command that creates an index depends on the module.
   if (bare.length > 0)
-    return [inspect(`Load the search module on ${namesOfHosts(bare)}, and create each index there`)];
+    return [inspect(say`Load the search module on ${namesOfHosts(bare)}, and create each index there`)];
   const module = searchModuleIn(masters.flatMap(({ modules }) => modules));
   const create = (module && moduleNamed(module.name, module.version)?.createsMissingIndex) ?? 'FT.CREATE';
   const advised = indexes.slice(0, maxAdvised);

@@ -1,7 +1,8 @@
 /** Tells why a replica does not finish its synchronization, from the settings and counters of both servers. Pure. */
 
 import { asAlternative, type Remedy } from '../../core/advice.ts';
-import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
+import { say } from '../../core/text.ts';
+import { type Address, mention } from '../../protocol/text/addresses.ts';
 import { infoNumber } from '../../protocol/text/info.ts';
 import { usesFormerAddress, usesFormerPort } from '../addresses/listed-addresses.ts';
 import { clientPortRemedy, pathEndOf, replicationFault } from '../addresses/paths.ts';
@@ -40,7 +41,7 @@ export function syncRemedies(topology: Topology, replica: ClusterNode): Remedy[]
   if (source !== undefined)
     return [
       inspect(
-        `It has not reached its master at ${formatAddress(source)}. ${clientPortRemedy}, and see the log of the replica`,
+        say`It has not reached its master at ${mention(source)}. ${clientPortRemedy}, and see the log of the replica`,
       ),
       asAlternative(
         waitRemedy(
@@ -83,7 +84,7 @@ function knownReason(topology: Topology, replica: ClusterNode, master: ClusterNo
     );
   const [from, to] = [pathEndOf(replica), pathEndOf(master)];
   const fault = from && to && replicationFault(from, to);
-  if (fault !== undefined) return inspect(`It cannot connect: ${fault.cause}. ${fault.remedy}`);
+  if (fault !== undefined) return inspect(say`It cannot connect: ${fault.cause}. ${fault.remedy}`);
   const info = master.view?.info ?? new Map<string, string>();
   const settings = replica.view?.settings;
   const login = redisCli(replica, 'config', 'set', 'masterauth', 'PASSWORD');

@@ -6,22 +6,24 @@
 import type { Remedy } from '../../core/advice.ts';
 import { byteCount } from '../../core/byte-count.ts';
 import { listOf } from '../../core/counted.ts';
+import { say, type Text } from '../../core/text.ts';
 import { addedModules, lackingModules, namesOfModules } from '../../protocol/modules/loaded.ts';
 import { familyOfVersion, LAST_SHARED_VERSION, readsRdbVersion } from '../../protocol/rdb/version.ts';
+import { mention } from '../../protocol/text/addresses.ts';
 import type { InfoFields } from '../../protocol/text/info.ts';
 import { rdbVersionOf } from '../../protocol/text/releases.ts';
 import { nameOfServer, serverHas, versionFrom } from '../../protocol/text/server-replies.ts';
 import { type Finding, finding } from '../findings/finding.ts';
 import { isUp } from '../model/node-state.ts';
 import type { NodeView, Topology } from '../model/topology.ts';
-import { nameOfNode, nodeById } from '../model/topology.ts';
+import { nodeById } from '../model/topology.ts';
 import { inspect, seedsOf } from '../remedies/remedy.ts';
 import { effectOfLimit, hasLowerLimit, memoryOf } from '../settings/memory.ts';
 import { saveDoubtOf, writeRefusalsOf } from './refused-writes.ts';
 
 interface Flaw {
   /** Completes "Replica X". */
-  readonly predicate: string;
+  readonly predicate: Text;
   readonly remedy: Remedy;
 }
 
@@ -38,7 +40,7 @@ export function findUnfitReplicas(topology: Topology): Finding[] {
         : [...ofRoom(view.info, master.info), ...ofModules(view, master), ...ofFormat(view, master)]),
     ];
     return flaws.map(({ predicate, remedy }) => ({
-      ...finding('unfit-replica', 'warning', `Replica ${nameOfNode(node)} ${predicate}.`, [node]),
+      ...finding('unfit-replica', 'warning', say`Replica ${mention(node)} ${predicate}.`, [node]),
       remedies: [remedy],
     }));
   });
@@ -70,7 +72,7 @@ function ofRoom(replica: InfoFields, master: InfoFields): Flaw[] {
 function ofModules({ modules = [] }: NodeView, master: NodeView): Flaw[] {
   const names = namesOfModules(lackingModules(addedModules(master.modules ?? []), modules));
   if (names.length === 0) return [];
-  const predicate = `lacks the ${listOf('module', names)} of its master ${nameOfNode(master)}, and may exit when it gets such data`;
+  const predicate = say`lacks the ${listOf('module', names)} of its master ${mention(master)}, and may exit when it gets such data`;
   return [{ predicate, remedy: inspect('Load the same modules on both') }];
 }
 
@@ -81,7 +83,7 @@ function ofFormat(replica: NodeView, master: NodeView): Flaw[] {
   // Valkey writes an older format for a replica that needs it.
   const oldest = familyOfVersion(written) === 'valkey' ? LAST_SHARED_VERSION : written;
   if (readsRdbVersion(rdbVersionOf(versionFrom(replica)), oldest)) return [];
-  const predicate = `runs ${nameOfServer(replica)}, which cannot read the snapshots of its master ${nameOfNode(master)} (${nameOfServer(master)})`;
+  const predicate = say`runs ${nameOfServer(replica)}, which cannot read the snapshots of its master ${mention(master)} (${nameOfServer(master)})`;
   return [
     {
       predicate,

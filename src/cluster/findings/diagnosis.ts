@@ -1,14 +1,8 @@
 /** Puts causes before their symptoms, and gives each finding its remedies. Pure. */
 
-import {
-  adviceKey,
-  asState,
-  describeRemedy,
-  distinctAdvice,
-  joinText,
-  type Remedy,
-} from '../../core/advice.ts';
+import { adviceKey, asState, describeRemedy, distinctAdvice, type Remedy } from '../../core/advice.ts';
 import { severities } from '../../core/severity.ts';
+import { joinText } from '../../core/text.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import { nodeById, type Topology } from '../model/topology.ts';
 import { findCauses } from '../outages/causes.ts';

@@ -3,8 +3,10 @@
 import type { Remedy } from '../../core/advice.ts';
 import type { Severity } from '../../core/severity.ts';
 import { shortList } from '../../core/short-list.ts';
+import type { Text } from '../../core/text.ts';
 import type { SlotRange } from '../../protocol/slots/slot-set.ts';
-import { nameOfNode } from '../model/topology.ts';
+import { mention } from '../../protocol/text/addresses.ts';
+import type { nameOfNode } from '../model/topology.ts';
 import type { findingKinds } from './finding-kinds.ts';
 
 export type FindingKind = keyof typeof findingKinds;
@@ -13,7 +15,7 @@ export interface Finding {
   readonly kind: FindingKind;
   readonly severity: Severity;
   /** A sentence that names nodes by address. */
-  readonly message: string;
+  readonly message: Text;
   /** IDs of the affected nodes. */
   readonly nodes: readonly string[];
   readonly slots: readonly SlotRange[];
@@ -42,7 +44,7 @@ export interface CopyReport {
 export function finding(
   kind: FindingKind,
   severity: Severity,
-  message: string,
+  message: Text,
   nodes: readonly { readonly id: string }[],
   slots: readonly SlotRange[] = [],
 ): Finding {
@@ -50,6 +52,6 @@ export function finding(
 }
 
 /** For a message: at most a line. */
-export function listNodes(nodes: readonly Parameters<typeof nameOfNode>[0][]): string {
-  return shortList(nodes.map(nameOfNode));
+export function listNodes(nodes: readonly Parameters<typeof nameOfNode>[0][]): Text {
+  return shortList(nodes.map(mention));
 }

@@ -10,7 +10,9 @@ import { groupBy } from '../../core/collections.ts';
 import { counted } from '../../core/counted.ts';
 import type { Severity } from '../../core/severity.ts';
 import { shortList } from '../../core/short-list.ts';
+import { joinText, say } from '../../core/text.ts';
 import { listRanges, rangesOf, SlotSet } from '../../protocol/slots/slot-set.ts';
+import { mention } from '../../protocol/text/addresses.ts';
 import { isStuck } from '../../protocol/text/slot-migrations.ts';
 import { findAddressProblems } from '../checks/addresses.ts';
 import { findClientLimits } from '../checks/client-limits.ts';
@@ -39,7 +41,6 @@ import {
   mastersOf,
   type NodeView,
   nameOfId,
-  nameOfNode,
   nodeById,
   replicasOf,
   slotHolders,
@@ -104,7 +105,7 @@ function notInCluster({ nodes }: Topology): Finding[] {
   const [node, ...others] = nodes;
   const isAlone = node?.view?.lines.length === 1 && others.length === 0;
   if (!isAlone || node.slotCount > 0 || node.masterId !== undefined) return [];
-  return [finding('not-in-cluster', 'note', `Node ${nameOfNode(node)} is not in a cluster yet.`, [node])];
+  return [finding('not-in-cluster', 'note', say`Node ${mention(node)} is not in a cluster yet.`, [node])];
 }
 
 /** Atomic slot migrations by the servers. Every key stays available meanwhile. */
@@ -122,7 +123,7 @@ function unreachableNodes(topology: Topology): Finding[] {
   return topology.nodes
     .filter(({ silence }) => silence !== undefined)
     .map((node) => {
-      const message = `Node ${nameOfNode(node)} ${describeAbsence(topology, node)}`;
+      const message = say`Node ${mention(node)} ${describeAbsence(topology, node)}`;
       const noun = node.role === 'master' && node.slotCount === 0 ? 'masters without slots' : `${node.role}s`;
       const predicate = describeStateOfSeveral(topology, node);
       return {
@@ -138,7 +139,7 @@ function failingNodes(topology: Topology): Finding[] {
     .map((node) => {
       const reporters = topology.nodes.filter(({ id }) => node.suspectedBy.includes(id));
       const by = listNodes(reporters);
-      return finding('failing', 'error', `Node ${nameOfNode(node)} is reported as failing by ${by}.`, [node]);
+      return finding('failing', 'error', say`Node ${mention(node)} is reported as failing by ${by}.`, [node]);
     });
 }
 
@@ -147,7 +148,7 @@ function openSlots(topology: Topology): Finding[] {
     (['migrating', 'importing'] as const).flatMap((state) => {
       if (node[state].length === 0) return [];
       const slots = new SlotSet(node[state].map(({ slot }) => slot)).ranges();
-      const message = `Node ${nameOfNode(node)} has slots in ${state} state ${listRanges(slots)}.`;
+      const message = say`Node ${mention(node)} has slots in ${state} state ${listRanges(slots)}.`;
       return [finding('open-slots', 'error', message, [node], slots)];
     }),
   );
@@ -156,7 +157,7 @@ function openSlots(topology: Topology): Finding[] {
 function openOnReplicas(topology: Topology): Finding[] {
   return slotsLeftOnReplicas(topology).map(({ replica, master, slots }) => {
     const ranges = rangesOf(slots);
-    const message = `Replica ${nameOfNode(replica)} has slots open that are closed on its master ${nameOfNode(master)}: ${listRanges(ranges)}.`;
+    const message = say`Replica ${mention(replica)} has slots open that are closed on its master ${mention(master)}: ${listRanges(ranges)}.`;
     return finding('open-on-replica', 'warning', message, [replica], ranges);
   });
 }
@@ -173,8 +174,8 @@ function uncoveredSlots(topology: Topology): Finding[] {
     const slots = rangesOf(its);
     const [have, belong] = its.length === 1 ? ['has', 'belongs'] : ['have', 'belong'];
     const state =
-      owner === undefined ? `${have} no master` : `${belong} to the unreachable master ${nameOfNode(owner)}`;
-    const message = `${counted(its.length, 'slot')} ${state}: ${listRanges(slots)}.`;
+      owner === undefined ? `${have} no master` : say`${belong} to the unreachable master ${mention(owner)}`;
+    const message = say`${counted(its.length, 'slot')} ${state}: ${listRanges(slots)}.`;
     return [finding('uncovered-slots', 'error', message, owner === undefined ? [] : [owner], slots)];
   });
 }
@@ -192,8 +193,8 @@ function multipleOwners(topology: Topology): Finding[] {
   return [...byRivals.values()].map((its) => {
     const [, nodes] = its[0];
     const ranges = new SlotSet(its.map(([slot]) => slot)).ranges();
-    const names = shortList(nodes.map(nameOfNode), ' and ');
-    const message = `Slots ${listRanges(ranges)} are claimed by ${names}.`;
+    const names = shortList(nodes.map(mention), ' and ');
+    const message = say`Slots ${listRanges(ranges)} are claimed by ${names}.`;
     return finding('multiple-owners', 'error', message, nodes, ranges);
   });
 }
@@ -206,7 +207,7 @@ function unknownNodes(topology: Topology): Finding[] {
     const isStranger = (view: NodeView): boolean => settledLineIn(view, node.id) === undefined;
     if (!distinct.some(isStranger)) return [];
     const names = listNodes(views.filter(isStranger));
-    return [finding('unknown-node', 'error', `Node ${nameOfNode(node)} is not known to ${names}.`, [node])];
+    return [finding('unknown-node', 'error', say`Node ${mention(node)} is not known to ${names}.`, [node])];
   });
 }
 
@@ -217,7 +218,7 @@ function unknownMasters(topology: Topology): Finding[] {
       finding(
         'unknown-master',
         'error',
-        `${nameOfNode(node)} claims to be slave of unknown node ID ${node.masterId}.`,
+        say`${mention(node)} claims to be slave of unknown node ID ${node.masterId ?? ''}.`,
         [node],
       ),
     );
@@ -232,7 +233,7 @@ function brokenLinks(topology: Topology): Finding[] {
     const isCut = (view: NodeView): boolean => settledLineIn(view, node.id)?.linkState === 'disconnected';
     if (!distinct.some(isCut)) return [];
     const names = listNodes(views.filter(isCut));
-    const message = `The bus port ${node.busPort} of ${nameOfNode(node)} is not connected to ${names}.`;
+    const message = say`The bus port ${node.busPort} of ${mention(node)} is not connected to ${names}.`;
     return [finding('broken-link', 'warning', message, [node])];
   });
 }
@@ -241,8 +242,8 @@ function epochCollisions(topology: Topology): Finding[] {
   const byEpoch = groupBy(slotHolders(topology), ({ configEpoch }) => configEpoch);
   return [...byEpoch].flatMap(([epoch, nodes]) => {
     if (nodes.length < 2) return [];
-    const names = shortList(nodes.map(nameOfNode), ' and ');
-    const message = `Masters ${names} have the same config epoch ${epoch}.`;
+    const names = shortList(nodes.map(mention), ' and ');
+    const message = say`Masters ${names} have the same config epoch ${epoch}.`;
     return [finding('epoch-collision', 'note', message, nodes)];
   });
 }
@@ -256,11 +257,11 @@ function replicasWithoutLink(topology: Topology): Finding[] {
     .filter((node) => !copying.includes(node))
     .map((node) => {
       const state = node.view?.replication.syncing ? 'is loading the data of' : 'is not connected to';
-      const message = `Replica ${nameOfNode(node)} ${state} its master ${nameOfId(topology, node.masterId ?? '')}.`;
+      const message = say`Replica ${mention(node)} ${state} its master ${mention(nameOfId(topology, node.masterId ?? ''))}.`;
       return finding('replica-without-link', 'warning', message, [node]);
     });
   if (copying.length === 0) return warnings;
-  const message = `Replicas that are still getting their copy: ${listNodes(copying)}.`;
+  const message = say`Replicas that are still getting their copy: ${listNodes(copying)}.`;
   return [...warnings, finding('replica-without-link', 'note', message, copying)];
 }
 
@@ -271,7 +272,7 @@ function mastersWithoutReplica(topology: Topology): Finding[] {
   if (alone.length === 0) return [];
   const names = listNodes(alone);
   const plural = alone.length > 1;
-  const message = `${plural ? 'Masters' : 'Master'} without a replica: ${names}.`;
+  const message = say`${plural ? 'Masters' : 'Master'} without a replica: ${names}.`;
   return [
     finding('master-without-replica', alone.length < masters.length ? 'warning' : 'note', message, alone),
   ];
@@ -284,7 +285,7 @@ function mastersWithDeadReplicas(topology: Topology): Finding[] {
     return isUp(master) && replicas.length > 0 && replicas.every((replica) => isGone(topology, replica));
   });
   if (alone.length === 0) return [];
-  const message = `${alone.length > 1 ? 'Masters' : 'Master'} without a live replica: ${listNodes(alone)}.`;
+  const message = say`${alone.length > 1 ? 'Masters' : 'Master'} without a live replica: ${listNodes(alone)}.`;
   return [{ ...finding('master-without-replica', 'warning', message, alone), remedies: [] }];
 }
 
@@ -294,16 +295,16 @@ function notServing(topology: Topology): Finding[] {
   if (down.length === 0) return [];
   const names = listNodes(down);
   if (down.every(({ view }) => isNewMaster(view)))
-    return [finding('not-serving', 'note', `New masters accept clients within 5 s: ${names}.`, down)];
-  const message = `These nodes refuse clients (cluster_state:fail): ${names}.`;
+    return [finding('not-serving', 'note', say`New masters accept clients within 5 s: ${names}.`, down)];
+  const message = say`These nodes refuse clients (cluster_state:fail): ${names}.`;
   return [finding('not-serving', 'warning', message, down)];
 }
 
 function incompatibleServers({ nodes }: Topology): Finding[] {
   const mixture = badMixtureOf(nodes);
   if (mixture === undefined) return [];
-  const names = mixture.nodes.map(listNodes).join(' and ');
-  return [finding('incompatible-servers', 'error', `${mixture.effect} (${names}).`, mixture.nodes.flat())];
+  const names = joinText(mixture.nodes.map(listNodes), ' and ');
+  return [finding('incompatible-servers', 'error', say`${mixture.effect} (${names}).`, mixture.nodes.flat())];
 }
 
 /**

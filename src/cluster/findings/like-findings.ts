@@ -3,10 +3,12 @@
  * warning about data, is kept or has its own wording for several nodes. Pure.
  */
 
-import { adviceKey, describeRemedy, distinctAdvice, joinText, type Remedy, say } from '../../core/advice.ts';
+import { adviceKey, describeRemedy, distinctAdvice, type Remedy } from '../../core/advice.ts';
 import { groupBy } from '../../core/collections.ts';
 import { counted } from '../../core/counted.ts';
 import { shortList } from '../../core/short-list.ts';
+import { joinText, say } from '../../core/text.ts';
+import { mention } from '../../protocol/text/addresses.ts';
 import { type ClusterNode, nameOfNode, nodeById, type Topology } from '../model/topology.ts';
 import { namesOfPlaces } from '../placement/master-spread.ts';
 import type { Finding, FindingKind } from './finding.ts';
@@ -81,15 +83,15 @@ function merge(topology: Topology, group: Several<Finding>): MergedFinding {
     words === undefined
       ? [
           message,
-          `Similar for ${counted(nodes.length - 1, 'more node')}${place}: ${shortList(names.slice(1))}.`,
+          say`Similar for ${counted(nodes.length - 1, 'more node')}${place}: ${shortList(names.slice(1).map(mention))}.`,
         ]
-      : [`${subject} ${words.predicate}: ${shortList(names)}.`, words.detail ?? []];
+      : [say`${subject} ${words.predicate}: ${shortList(names.map(mention))}.`, words.detail ?? []];
   const all = group.flatMap(({ remedies = [] }) => remedies);
   const remedies = [...groupBy(all, wordingOf).values()].map(mergeRemedies);
   return {
     kind,
     severity,
-    message: sentences.flat().join(' '),
+    message: joinText(sentences.flat(), ' '),
     nodes: nodes.map(({ id }) => id),
     slots: group.flatMap(({ slots }) => slots),
     remedies,

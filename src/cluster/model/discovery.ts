@@ -12,6 +12,7 @@ import {
   lineIn,
   type NodeView,
   type Silence,
+  silentFor,
   type Topology,
 } from './topology.ts';
 
@@ -193,6 +194,6 @@ export function displacedBy({ id, address }: NodeView): Silence {
 function unidentified({ address, reason, refusal, loadedPercent }: Silence): ClusterNode {
   const place = { id: formatAddress(address), address, ip: '', hostname: '', busPort: 0 };
   const slots = { slots: [], slotCount: 0, migrating: [], importing: [], configEpoch: 0 };
-  const state = { flags: [], suspectedBy: [], view: undefined, silence: reason, refusal, loadedPercent };
+  const state = { flags: [], suspectedBy: [], view: undefined, ...silentFor(reason), refusal, loadedPercent };
   return { ...place, role: 'master', masterId: undefined, ...slots, ...state };
 }

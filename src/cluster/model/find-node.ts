@@ -1,11 +1,12 @@
 /** Finds a node by ID, unique ID prefix, host:port or port. survey/named-node.ts adds names that must be resolved. */
 
-import { advice, type Hint, remediesOf, say, type Text } from '../../core/advice.ts';
+import { advice, type Hint, remediesOf } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
 import { quotedInput } from '../../core/secrets.ts';
 import { shortList } from '../../core/short-list.ts';
 import { nearest } from '../../core/suggest.ts';
-import { formatAddress } from '../../protocol/text/addresses.ts';
+import { say, type Text } from '../../core/text.ts';
+import { formatAddress, mention } from '../../protocol/text/addresses.ts';
 import { shortNames } from './node-names.ts';
 import { announcedBy, type ClusterNode, hasAddress, nameOfNode, type Topology } from './topology.ts';
 
@@ -30,7 +31,7 @@ export function onlyMatch(topology: Topology, given: string, found: readonly Clu
   if (found.length > 1) {
     throw new TribError(
       'usage',
-      `${quotedInput(word)} matches ${found.length} nodes: ${shortList(found.map(short))}.`,
+      say`${quotedInput(word)} matches ${found.length} nodes: ${shortList(found.map(short))}.`,
       {
         hint: node.id.startsWith(word.toLowerCase())
           ? 'Give more characters of the ID.'
@@ -55,7 +56,7 @@ export function refuseAmbiguousNumber({ nodes }: Topology, digits: string): void
   if (byId === undefined || byName === undefined) return;
   throw new TribError(
     'usage',
-    `${quotedInput(digits)} begins the ID ${byId.id.slice(0, 8)} of ${shown(byId)}, and ends the name of ${shown(byName)}.`,
+    say`${quotedInput(digits)} begins the ID ${byId.id.slice(0, 8)} of ${mention(shown(byId))}, and ends the name of ${mention(shown(byName))}.`,
     { hint: 'Give the whole name, or more characters of the ID.' },
   );
 }
@@ -84,10 +85,10 @@ export function findMaster(
   const node = findNode(topology, word);
   if (node.role === 'master') return node;
   const master = topology.nodes.find(({ id }) => id === node.masterId);
-  throw new TribError('usage', `${nameOfNode(node)} is a replica; only masters have slots.`, {
+  throw new TribError('usage', say`${mention(node)} is a replica; only masters have slots.`, {
     reason: 'not-a-master',
     node: nameOfNode(node),
-    hint: master && [`Its master is ${master.id} (${nameOfNode(master)}).`, ...remediesOf(further?.(node))],
+    hint: master && [say`Its master is ${master.id} (${mention(master)}).`, ...remediesOf(further?.(node))],
   });
 }
 
@@ -102,6 +103,6 @@ function fits(node: ClusterNode, word: string): boolean {
   return names.includes(word);
 }
 
-function short(node: ClusterNode): string {
-  return `${node.id.slice(0, 8)} (${hasAddress(node) ? `${nameOfNode(node)}${node.silence === undefined ? '' : ', unreachable'}` : 'gone, and without an address'})`;
+function short(node: ClusterNode): Text {
+  return say`${node.id.slice(0, 8)} (${hasAddress(node) ? say`${mention(node)}${node.silence === undefined ? '' : ', unreachable'}` : 'gone, and without an address'})`;
 }

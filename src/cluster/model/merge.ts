@@ -11,7 +11,9 @@ import {
   type NodeView,
   nodeById,
   type Silence,
+  silentFor,
   type Topology,
+  whySilent,
 } from './topology.ts';
 
 /** True for a node of the cluster, false for a handshake in progress. */
@@ -67,9 +69,10 @@ export function mergeViews(
 
 /** Replaces the views of a topology. Nodes keep their zones, and those that did not answer the reason. */
 export function withViews(topology: Topology, views: readonly NodeView[]): Topology {
-  const silences = topology.nodes.flatMap(({ address, silence, silenceKind, refusal, loadedPercent }) =>
-    silence === undefined ? [] : [{ address, reason: silence, kind: silenceKind, refusal, loadedPercent }],
-  );
+  const silences = topology.nodes.flatMap((node) => {
+    const { address, silence, silenceKind: kind, refusal, loadedPercent } = node;
+    return silence === undefined ? [] : [{ address, reason: whySilent(node), kind, refusal, loadedPercent }];
+  });
   const nodes = mergeViews(topology.seed, views, silences).nodes.map((node) => {
     const zone = nodeById(topology, node.id)?.zone;
     return zone === undefined ? node : { ...node, zone };
@@ -132,7 +135,7 @@ function clusterNode(
     configEpoch: line.configEpoch,
     suspectedBy,
     view,
-    silence: view === undefined ? (silence?.reason ?? notAsked) : undefined,
+    ...(view === undefined ? silentFor(silence?.reason ?? notAsked) : { silence: undefined }),
     ...(silence?.kind !== undefined && { silenceKind: silence.kind }),
     ...(silence?.certificate !== undefined && { expiredCertificate: silence.certificate }),
     ...(refusal !== undefined && { refusal, loadedPercent: (view ?? silence)?.loadedPercent }),

@@ -1,6 +1,7 @@
 /** Tells the state of a node from its reply to the survey and from the views of its peers. Pure. */
 
 import { withoutFullStop } from '../../core/sentence.ts';
+import { say, type Text } from '../../core/text.ts';
 import { sameAddress } from '../../protocol/text/addresses.ts';
 import { inProtectedMode } from '../../protocol/text/protected-mode.ts';
 import { isFailing } from './merge.ts';
@@ -15,6 +16,7 @@ import {
   replicasOf,
   type Topology,
   viewsOf,
+  whySilent,
 } from './topology.ts';
 
 /**
@@ -93,7 +95,7 @@ export function strangerAt(topology: Topology, node: ClusterNode): ClusterNode |
 }
 
 /** Completes "Master HOST:PORT". */
-export function describeState(topology: Topology, node: ClusterNode): string {
+export function describeState(topology: Topology, node: ClusterNode): Text {
   const failure = node.view?.countFailure && withoutFullStop(node.view.countFailure);
   const progress = node.loadedPercent === undefined ? '' : ` (${Math.floor(node.loadedPercent)} %)`;
   return {
@@ -104,7 +106,7 @@ export function describeState(topology: Topology, node: ClusterNode): string {
     'max-clients': 'has reached maxclients',
     denied:
       node.silenceKind === 'tls'
-        ? `has no TLS connection to trib (${withoutFullStop(node.silence ?? '')})`
+        ? say`has no TLS connection to trib (${withoutFullStop(whySilent(node))})`
         : 'refuses the login that other nodes accept',
     protected: inProtectedMode,
     stale: 'refuses commands until it reaches its master',
@@ -130,11 +132,11 @@ export function describeStateOfSeveral(topology: Topology, node: ClusterNode): s
 }
 
 /** Like `describeState`, with a full stop, and with the error of a node that trib cannot reach. */
-export function describeAbsence(topology: Topology, node: ClusterNode): string {
+export function describeAbsence(topology: Topology, node: ClusterNode): Text {
   const state = stateOf(topology, node);
-  if (state !== 'down' && state !== 'unreachable-from-here') return `${describeState(topology, node)}.`;
-  if (seemsJustFailed(topology, node)) return `${describeState(topology, node)}. ${node.silence}`;
-  return `is unreachable: ${node.silence}${state === 'down' ? '' : ' Other nodes are connected to it.'}`;
+  if (state !== 'down' && state !== 'unreachable-from-here') return say`${describeState(topology, node)}.`;
+  if (seemsJustFailed(topology, node)) return say`${describeState(topology, node)}. ${whySilent(node)}`;
+  return say`is unreachable: ${whySilent(node)}${state === 'down' ? '' : ' Other nodes are connected to it.'}`;
 }
 
 /** A pod without a volume returns with its hostname, but with a new ID and address. */

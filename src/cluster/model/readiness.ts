@@ -1,10 +1,12 @@
 /** Reports what a cluster still lacks to be available, converged, fully replicated or listed. Pure. */
 
+import { adviceKey } from '../../core/advice.ts';
 import { groupBy } from '../../core/collections.ts';
 import { counted } from '../../core/counted.ts';
 import { withoutFullStop } from '../../core/sentence.ts';
 import { shortList } from '../../core/short-list.ts';
-import { formatAddress } from '../../protocol/text/addresses.ts';
+import { joinText, say, type Text } from '../../core/text.ts';
+import { mention } from '../../protocol/text/addresses.ts';
 import type { NodeLine } from '../../protocol/text/nodes.ts';
 import { usesFormerAddress } from '../addresses/listed-addresses.ts';
 import { lacksPasswordOf } from '../checks/drift.ts';
@@ -52,37 +54,43 @@ export function goalsOf(topology: Topology): Map<string, number> {
 
 /** What one node lacks. `plural` completes a number of such nodes. */
 interface Lack {
-  readonly text: string;
+  readonly text: Text;
   readonly name: string;
   readonly plural: string;
 }
 
 /** Unmet conditions, a sentence each without a full stop; empty if the condition holds. */
-export function missingFor(condition: Condition, topology: Topology, goals: Goals = new Map()): string[] {
+export function missingFor(condition: Condition, topology: Topology, goals: Goals = new Map()): Text[] {
   return lacksFor(condition, topology, goals).map(textOf);
 }
 
 /** Like `missingFor`, with one sentence for three or more nodes that lack the same. */
-export function summarizeMissing(wanted: readonly Condition[], topology: Topology, goals: Goals): string[] {
+export function summarizeMissing(wanted: readonly Condition[], topology: Topology, goals: Goals): Text[] {
   const all = wanted.flatMap((condition) => lacksFor(condition, topology, goals));
-  const distinct = [...groupBy(all, textOf).values()].map(([first]) => first);
-  return [...groupBy(distinct, (lack) => (typeof lack === 'string' ? lack : lack.plural))].flatMap(
+  const distinct = [...groupBy(all, (lack) => adviceKey(textOf(lack))).values()].map(([first]) => first);
+  return [...groupBy(distinct, (lack) => (isLack(lack) ? lack.plural : adviceKey(lack)))].flatMap(
     ([plural, like]) => {
-      const names = [...new Set(like.flatMap((lack) => (typeof lack === 'string' ? [] : lack.name)))];
-      return names.length < 3 ? like.map(textOf) : `${names.length} ${plural}: ${shortList(names)}`;
+      const names = [...new Set(like.flatMap((lack) => (isLack(lack) ? lack.name : [])))];
+      return names.length < 3
+        ? like.map(textOf)
+        : say`${names.length} ${plural}: ${shortList(names.map(mention))}`;
     },
   );
 }
 
-function textOf(lack: Lack | string): string {
-  return typeof lack === 'string' ? lack : lack.text;
+function textOf(lack: Lack | Text): Text {
+  return isLack(lack) ? lack.text : lack;
 }
 
-function lackOf(node: ClusterNode | NodeView, predicate: string, plural: string): Lack {
-  return { text: `${nameOfNode(node)} ${predicate}`, name: nameOfNode(node), plural };
+function isLack(lack: Lack | Text): lack is Lack {
+  return typeof lack === 'object' && 'plural' in lack;
 }
 
-function lacksFor(condition: Condition, topology: Topology, goals: Goals): (Lack | string)[] {
+function lackOf(node: ClusterNode | NodeView, predicate: Text, plural: string): Lack {
+  return { text: say`${mention(node)} ${predicate}`, name: nameOfNode(node), plural };
+}
+
+function lacksFor(condition: Condition, topology: Topology, goals: Goals): (Lack | Text)[] {
   switch (condition) {
     case 'ok':
       return [...silentOwners(topology), ...refusing(viewsOf(topology)), ...uncovered(topology)];
@@ -105,7 +113,7 @@ function lacksFor(condition: Condition, topology: Topology, goals: Goals): (Lack
  * What keeps a cluster from being ready for a change, and passes by itself after another change or a start. Every command
  * waits for this. Nothing passes between nodes that are apart, and a node that is down may never be known to all.
  */
-export function stillPassing(topology: Topology): string[] {
+export function stillPassing(topology: Topology): Text[] {
   const { partitions, memberships } = findSides(topology);
   if (partitions.length > 1) return [];
   const isWhole = topology.nodes.every(({ view }) => view !== undefined) && memberships.length === 1;
@@ -121,11 +129,11 @@ export function stillPassing(topology: Topology): string[] {
 }
 
 /** Returns a clause that names two nodes which disagree about slots. The views must not all agree. */
-export function slotDisagreement(views: readonly NodeView[]): string {
+export function slotDisagreement(views: readonly NodeView[]): Text {
   const first = views.slice(0, 1);
   const other = views.find((view) => !allAgreeAboutSlots([...first, view]));
-  const names = first.concat(other ?? []).map(({ address }) => formatAddress(address));
-  return `${names.join(' and ')} disagree about the owners of slots`;
+  const names = first.concat(other ?? []).map(({ address }) => mention(address));
+  return say`${joinText(names, ' and ')} disagree about the owners of slots`;
 }
 
 /** A replica connects to its master at once, and tries again every second. */
@@ -136,7 +144,7 @@ export function copiesUnderWay(
   topology: Topology,
   nodes: readonly ClusterNode[],
   waitedMs = connectMs,
-): string[] {
+): Text[] {
   return nodes.flatMap((node) => {
     const master = nodeById(topology, node.masterId ?? '');
     if (master?.view === undefined || (node.view?.masterLinkUp ?? node.refusal !== 'loading')) return [];
@@ -145,35 +153,35 @@ export function copiesUnderWay(
     const isCopying =
       node.refusal === 'loading' || node.view?.replication.syncing || master.view.replication.isCopying;
     return isCopying || waitedMs < connectMs
-      ? `${nameOfNode(node)} is still getting its copy from ${nameOfNode(master)}`
+      ? say`${mention(node)} is still getting its copy from ${mention(master)}`
       : [];
   });
 }
 
 /** The nodes among these that load their data. */
-export function loads(nodes: readonly ClusterNode[]): string[] {
+export function loads(nodes: readonly ClusterNode[]): Text[] {
   return nodes
     .filter(({ refusal }) => refusal === 'loading')
-    .map((node) => `${nameOfNode(node)} is loading its data`);
+    .map((node) => say`${mention(node)} is loading its data`);
 }
 
 /** A node on its own agrees with itself, and has no replica that could be behind. */
-function blank({ nodes }: Topology): string[] {
+function blank({ nodes }: Topology): Text[] {
   const alone = nodes.length === 1 ? nodes.filter(({ slotCount }) => slotCount === 0) : [];
-  return alone.map((node) => `${nameOfNode(node)} is not part of a cluster`);
+  return alone.map((node) => say`${mention(node)} is not part of a cluster`);
 }
 
 function silences(topology: Topology): Lack[] {
   return topology.nodes
     .filter(({ view }) => view === undefined)
-    .map((node) => lackOf(node, whySilent(topology, node), silentPlural(node)));
+    .map((node) => lackOf(node, whyNoView(topology, node), silentPlural(node)));
 }
 
 function silentPlural({ role, refusal }: ClusterNode): string {
   return `${role}s ${refusal === undefined ? 'do not answer' : `refuse commands (${refusal})`}`;
 }
 
-function whySilent(topology: Topology, node: ClusterNode): string {
+function whyNoView(topology: Topology, node: ClusterNode): Text {
   return node.refusal === undefined ? 'does not answer' : describeState(topology, node);
 }
 
@@ -184,7 +192,7 @@ function silentOwners(topology: Topology): Lack[] {
 }
 
 /** The nodes that answer CLUSTERDOWN. */
-export function refusals(views: readonly NodeView[]): string[] {
+export function refusals(views: readonly NodeView[]): Text[] {
   return refusing(views).map(textOf);
 }
 
@@ -227,7 +235,13 @@ function strangers(topology: Topology): Lack[] {
     const known = new Set(view.lines.filter(isSettled).map(({ id }) => id));
     const unknown = topology.nodes.filter(({ id }) => !known.has(id)).map(nameOfNode);
     if (unknown.length > 0)
-      return [lackOf(view, `does not know ${unknown.join(', ')}`, `nodes do not know ${shortList(unknown)}`)];
+      return [
+        lackOf(
+          view,
+          say`does not know ${joinText(unknown.map(mention), ', ')}`,
+          `nodes do not know ${shortList(unknown)}`,
+        ),
+      ];
     const handshakes = view.lines.length - known.size;
     return handshakes === 0
       ? []
@@ -244,14 +258,17 @@ function differingRoles(topology: Topology): Lack[] {
   if (!distinctViews(views).some(({ lines }) => lines.some(isWrong))) return [];
   return views.flatMap((view) => {
     const wrong = view.lines.filter(isWrong);
-    const names = wrong.map(({ id }) => nameOfId(topology, id)).join(', ');
+    const names = joinText(
+      wrong.map(({ id }) => mention(nameOfId(topology, id))),
+      ', ',
+    );
     return wrong.length === 0
       ? []
-      : [lackOf(view, `does not know the role of ${names}`, 'nodes do not know the roles of all others')];
+      : [lackOf(view, say`does not know the role of ${names}`, 'nodes do not know the roles of all others')];
   });
 }
 
-function differingSlots(topology: Topology): string[] {
+function differingSlots(topology: Topology): Text[] {
   return findDisagreements(topology).map(({ message }) => withoutFullStop(message));
 }
 
@@ -259,12 +276,12 @@ function replicasBehind(topology: Topology, goals: Goals): Lack[] {
   return topology.nodes.flatMap((node: ClusterNode) => {
     if (node.masterId === undefined) return [];
     const name = nameOfNode(node);
-    const behind = (why: string, plural: string): Lack => ({
-      text: `replica ${name} is not up to date: ${why}`,
+    const behind = (why: Text, plural: string): Lack => ({
+      text: say`replica ${mention(name)} is not up to date: ${why}`,
       name,
       plural,
     });
-    if (node.view === undefined) return [behind(`it ${whySilent(topology, node)}`, silentPlural(node))];
+    if (node.view === undefined) return [behind(say`it ${whyNoView(topology, node)}`, silentPlural(node))];
     const reason = usesFormerAddress(node.view)
       ? 'it uses a former address of its master'
       : whyBehind(node.view, node.masterId, goals.get(node.masterId));
@@ -295,10 +312,10 @@ export function unlistedReplicas(topology: Topology): Unlisted[] {
 
 function incompleteLists(topology: Topology): Lack[] {
   return [...groupBy(unlistedReplicas(topology), ({ by }) => by)].map(([view, unlisted]) => {
-    const names = shortList(unlisted.map(({ replica }) => nameOfNode(replica)));
+    const names = shortList(unlisted.map(({ replica }) => mention(replica)));
     return lackOf(
       view,
-      `does not list ${names} in CLUSTER SLOTS`,
+      say`does not list ${names} in CLUSTER SLOTS`,
       'nodes do not list all replicas in CLUSTER SLOTS',
     );
   });

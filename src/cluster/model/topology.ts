@@ -4,11 +4,19 @@
  */
 
 import { groupBy } from '../../core/collections.ts';
+import { rendered } from '../../core/render.ts';
 import { shortId } from '../../core/short-id.ts';
+import { joinText, type Text } from '../../core/text.ts';
 import type { Modules } from '../../protocol/modules/loaded.ts';
 import { SLOT_COUNT } from '../../protocol/slots/key-slot.ts';
 import type { SlotRange } from '../../protocol/slots/slot-set.ts';
-import { type Address, byAddress, formatAddress, isLoopback } from '../../protocol/text/addresses.ts';
+import {
+  type Address,
+  byAddress,
+  formatAddress,
+  isLoopback,
+  mention,
+} from '../../protocol/text/addresses.ts';
 import type { InfoFields } from '../../protocol/text/info.ts';
 import type { NodeLine, OpenSlot } from '../../protocol/text/nodes.ts';
 import type { SlotMigration } from '../../protocol/text/slot-migrations.ts';
@@ -130,7 +138,7 @@ export type Refusal = 'loading' | 'busy' | 'max-clients' | 'denied' | 'protected
 export interface Silence {
   readonly address: Address;
   /** The reason, for an operator. */
-  readonly reason: string;
+  readonly reason: Text;
   /**
    * "no-reply": it has accepted the connection. "displaced": another node uses its address. "tls": it counts
    * as denied, but a certificate was refused and no login was tried. "no-pong": it does not answer the PINGs
@@ -171,6 +179,8 @@ export interface ClusterNode {
   readonly suspectedBy: readonly string[];
   readonly view: NodeView | undefined;
   readonly silence: string | undefined;
+  /** @internal The same before it was rendered, if it has parts. `whySilent` reads it. */
+  readonly silenceText?: Text;
   readonly silenceKind?: Silence['kind'];
   /** The dates of its TLS certificate, if trib could not ask it because that has expired. */
   readonly expiredCertificate?: Validity | undefined;
@@ -281,13 +291,23 @@ export function nameOfNode(node: Named): string {
   return node.id === undefined || hasAddress(node) ? formatAddress(node.address) : shortId(node.id);
 }
 
+/** Returns the `silence` of a node as a text. It is empty for a node that answers. */
+export function whySilent({ silence = '', silenceText }: Pick<ClusterNode, 'silence' | 'silenceText'>): Text {
+  return silenceText ?? silence;
+}
+
+/** Returns the fields of a node that does not answer for this reason. */
+export function silentFor(reason: Text): Pick<ClusterNode, 'silence' | 'silenceText'> {
+  return { silence: rendered(reason), ...(typeof reason !== 'string' && { silenceText: reason }) };
+}
+
 /** False for a node that others list without an address. */
 export function hasAddress({ address }: Pick<ClusterNode, 'address'>): boolean {
   return address.host !== '' && address.port > 0;
 }
 
-export function namesOf(nodes: readonly Named[]): string {
-  return nodes.map(nameOfNode).join(', ');
+export function namesOf(nodes: readonly Named[]): Text {
+  return joinText(nodes.map(mention), ', ');
 }
 
 /** The address of a node by ID, or a short ID if the topology lacks it. */

@@ -1,5 +1,7 @@
 /** Names the versions of nodes, and finds those that trib was not tested with. Pure. */
+
 import { groupBy } from '../../core/collections.ts';
+import { say } from '../../core/text.ts';
 import { isNewerThanKnown, isTested } from '../../protocol/text/releases.ts';
 import { nameOfServer, versionFrom } from '../../protocol/text/server-replies.ts';
 import { type Finding, finding, listNodes } from '../findings/finding.ts';
@@ -14,7 +16,7 @@ export function findUntestedVersions(topology: Topology): Finding[] {
   const untested = viewsOf(topology).filter((view) => view.version !== '' && !isTested(versionFrom(view)));
   return [...groupBy(untested, nameOfServer)].map(([server, views]) => {
     const newer = isNewerThanKnown(versionFrom(views[0])) ? ', which is newer than it' : '';
-    const message = `trib was not tested with ${server}${newer}: ${listNodes(views)}.`;
+    const message = say`trib was not tested with ${server}${newer}: ${listNodes(views)}.`;
     return finding('untested-version', 'note', message, views);
   });
 }

@@ -3,12 +3,12 @@
 import { TribError } from '../../core/errors.ts';
 import { foreign } from '../../core/secrets.ts';
 import { shortList } from '../../core/short-list.ts';
-import type { Address } from '../../protocol/text/addresses.ts';
-import { formatAddress } from '../../protocol/text/addresses.ts';
+import { say, type Text } from '../../core/text.ts';
+import { type Address, mention } from '../../protocol/text/addresses.ts';
 import { listNodes } from '../findings/finding.ts';
 import { nameOfPlace, placeOf } from '../placement/master-spread.ts';
 import { spellingWarnings, zoneKey } from '../placement/zone-names.ts';
-import { announcedBy, type ClusterNode, hasAddress, nameOfNode, type Topology } from './topology.ts';
+import { announcedBy, type ClusterNode, hasAddress, type Topology } from './topology.ts';
 
 /** A `Layout` is such a list. */
 export interface Zones {
@@ -38,14 +38,14 @@ function keyOf({ host, port }: Address): string {
 }
 
 /** A sentence for each way in which the list does not fit these nodes, and one for differing spellings. */
-export function zoneWarnings(nodes: readonly ClusterNode[], zones: Zones | undefined): string[] {
+export function zoneWarnings(nodes: readonly ClusterNode[], zones: Zones | undefined): Text[] {
   const misfits = zones ? [gapIn(nodes.filter(hasAddress), zones), conflictIn(nodes, zones)] : [];
   const names = nodes.map(placerFor(zones)).map((node) => nameOfPlace(node, 'zone'));
   return [...misfits.flatMap((text) => text ?? []), ...spellingWarnings(names)];
 }
 
 /** Like `zoneWarnings`, for a new cluster. Several spellings in the list itself got their warning earlier. */
-export function newClusterWarnings(nodes: readonly ClusterNode[], zones: Zones | undefined): string[] {
+export function newClusterWarnings(nodes: readonly ClusterNode[], zones: Zones | undefined): Text[] {
   const listed = zones?.nodes.map(({ zone = '' }) => zone) ?? [];
   const placed = nodes.map(placerFor(zones));
   const names = placed.map((node) => nameOfPlace(node, 'zone'));
@@ -56,12 +56,12 @@ export function newClusterWarnings(nodes: readonly ClusterNode[], zones: Zones |
 }
 
 /** Returns a sentence about the nodes that get no zone from the file or from their server, or none. */
-function missingZones(placed: readonly ClusterNode[]): string[] {
+function missingZones(placed: readonly ClusterNode[]): Text[] {
   const missing = placed.filter((node) => placeOf(node, 'zone') === '');
   if (missing.length === 0) return [];
-  const names = shortList(missing.map(({ address }) => formatAddress(address)));
+  const names = shortList(missing.map(({ address }) => mention(address)));
   return [
-    `Masters and replicas may be spread badly over the zones, because the topology file has no zone for ${names}.`,
+    say`Masters and replicas may be spread badly over the zones, because the topology file has no zone for ${names}.`,
   ];
 }
 
@@ -76,22 +76,22 @@ export function requireZones(nodes: readonly ClusterNode[], zones: Zones | undef
   });
 }
 
-function gapIn(nodes: readonly ClusterNode[], zones: Zones): string | undefined {
+function gapIn(nodes: readonly ClusterNode[], zones: Zones): Text | undefined {
   const placed = nodes.map(placerFor(zones));
   if (placed.every((node, at) => node === nodes[at]))
     return `No node of this cluster has a zone in ${originOf(zones)}, under its IP address or announced hostname.`;
   const missing = placed.filter((node) => placeOf(node, 'zone') === '');
   if (missing.length === 0) return undefined;
-  return `Zones cannot be compared, because ${originOf(zones)} has none for ${listNodes(missing)}.`;
+  return say`Zones cannot be compared, because ${originOf(zones)} has none for ${listNodes(missing)}.`;
 }
 
-function conflictIn(nodes: readonly ClusterNode[], zones: Zones): string | undefined {
+function conflictIn(nodes: readonly ClusterNode[], zones: Zones): Text | undefined {
   const [first, ...others] = nodes
     .map(placerFor(zones))
     .filter((node) => node.view?.zone && zoneKey(node.view.zone) !== placeOf(node, 'zone'));
   if (first?.view === undefined) return undefined;
-  const more = others.length === 0 ? '' : `; it also overrides the zone of ${listNodes(others)}`;
-  return `${nameOfNode(first)} reports zone ${foreign(first.view.zone)}, but trib uses ${foreign(nameOfPlace(first, 'zone'))} from ${originOf(zones)}${more}.`;
+  const more = others.length === 0 ? '' : say`; it also overrides the zone of ${listNodes(others)}`;
+  return say`${mention(first)} reports zone ${foreign(first.view.zone)}, but trib uses ${foreign(nameOfPlace(first, 'zone'))} from ${originOf(zones)}${more}.`;
 }
 
 function originOf({ file }: Zones): string {

@@ -1,6 +1,8 @@
 /** Finds the shards that a failure during a move has left in a state which the servers do not resolve themselves. Pure. */
 
+import { say, type Text } from '../../core/text.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
+import { mention } from '../../protocol/text/addresses.ts';
 import { hasTrait } from '../../protocol/text/releases.ts';
 import { versionFrom } from '../../protocol/text/server-replies.ts';
 import { type Finding, finding } from '../findings/finding.ts';
@@ -9,7 +11,6 @@ import {
   type ClusterNode,
   lineIn,
   mastersOf,
-  nameOfNode,
   nodeById,
   replicasOf,
   type Topology,
@@ -122,8 +123,8 @@ function looksSplit(
   );
 }
 
-export function describeSplit({ former, successor }: Replacement): string {
-  return `A shard has split: ${nameOfNode(former)} failed during a move, and has returned as a master beside its promoted replica ${nameOfNode(successor)}.`;
+export function describeSplit({ former, successor }: Replacement): Text {
+  return say`A shard has split: ${mention(former)} failed during a move, and has returned as a master beside its promoted replica ${mention(successor)}.`;
 }
 
 export function findSplitShards(topology: Topology): Finding[] {

@@ -3,10 +3,12 @@
  * order in which to act: first secure copies that a returning node would overwrite, then bring nodes back. Pure.
  */
 
-import { type AdvisedCommand, advice, asAlternative, plusFlags, type Remedy } from '../../core/advice.ts';
+import { advice, asAlternative, plusFlags, type Remedy } from '../../core/advice.ts';
 import { counted } from '../../core/counted.ts';
 import { asClause } from '../../core/sentence.ts';
+import { type AdvisedCommand, joinText, say, type Text } from '../../core/text.ts';
 import { listRanges } from '../../protocol/slots/slot-set.ts';
+import { mention } from '../../protocol/text/addresses.ts';
 import { mayHaveMoved } from '../addresses/separation.ts';
 import type { Finding, FindingKind } from '../findings/finding.ts';
 import {
@@ -23,7 +25,6 @@ import {
   type ClusterNode,
   hasAddress,
   nameOfId,
-  nameOfNode,
   namesOf,
   nodeById,
   replicasOf,
@@ -73,7 +74,7 @@ function outageFinding(topology: Topology, recovery: Recovery, outage: Outage): 
   const { master, copies, slots, decision } = outage;
   const nodes = [...(master === undefined ? [] : [master]), ...copies];
   const remedies = outageRemedies(topology, recovery, outage);
-  const found = (kind: FindingKind, message: string): Finding => ({
+  const found = (kind: FindingKind, message: Text): Finding => ({
     ...cause(kind, message, nodes, remedies),
     slots: slots.ranges(),
     copies: nodes.filter(isUp).map(reportCopy),
@@ -82,31 +83,34 @@ function outageFinding(topology: Topology, recovery: Recovery, outage: Outage): 
   if (master === undefined && decision.action === 'wait')
     return found(
       'stranded-keys',
-      `No master serves ${ranges}. ${nameOfNode(decision.node)} may have their keys, and ${describeState(topology, decision.node)}.`,
+      say`No master serves ${ranges}. ${mention(decision.node)} may have their keys, and ${describeState(topology, decision.node)}.`,
     );
   if (master === undefined)
-    return found('stranded-keys', `No master serves ${ranges}, but their data exists: ${holdings(copies)}.`);
-  const name = `Master ${nameOfNode(master)} (${ranges})`;
+    return found(
+      'stranded-keys',
+      say`No master serves ${ranges}, but their data exists: ${holdings(copies)}.`,
+    );
+  const name = say`Master ${mention(master)} (${ranges})`;
   if (isUp(master))
     return found(
       'master-lost-data',
-      `${name} has lost data, and the next synchronization, usually within seconds, deletes it on its replicas too: ${holdings(nodes)}.`,
+      say`${name} has lost data, and the next synchronization, usually within seconds, deletes it on its replicas too: ${holdings(nodes)}.`,
     );
-  const sentences = [`${name} ${describeAbsence(topology, master)}`];
-  if (copies.length > 0) sentences.push(`Copies: ${holdings(copies)}.`);
+  const sentences = [say`${name} ${describeAbsence(topology, master)}`];
+  if (copies.length > 0) sentences.push(say`Copies: ${holdings(copies)}.`);
   const doubts = (decision.action === 'give-up' ? withOutdatedFile(topology) : []).map(
-    (node) => `${nameOfNode(node)} may have its keys, with the nodes.conf of another cluster.`,
+    (node) => say`${mention(node)} may have its keys, with the nodes.conf of another cluster.`,
   );
   if (copies.length + doubts.length === 0 && decision.action === 'give-up')
     sentences.push('No node that answers has a copy.');
   if ('promotedReplica' in decision && writesAtRisk(topology, outage) !== undefined)
-    doubts.push(`${nameOfNode(decision.promotedReplica)} ${describeAge(decision.promotedReplica)}.`);
+    doubts.push(say`${mention(decision.promotedReplica)} ${describeAge(decision.promotedReplica)}.`);
   if (decision.action === 'wait' && decision.node !== master)
     doubts.push(
-      `${nameOfNode(decision.node)} may have the best copy, and ${describeState(topology, decision.node)}.`,
+      say`${mention(decision.node)} may have the best copy, and ${describeState(topology, decision.node)}.`,
     );
   return {
-    ...found('master-unavailable', [...sentences, ...doubts].join(' ')),
+    ...found('master-unavailable', joinText([...sentences, ...doubts], ' ')),
     ...(doubts.length === 0 && wordsForSeveral(topology, master, copies)),
   };
 }
@@ -142,7 +146,7 @@ function outageRemedies(topology: Topology, recovery: Recovery, outage: Outage):
     ];
   if ('promotedReplica' in decision && discarded > 0) {
     const fuller = copies.filter((copy) => keysLost(decision.promotedReplica, copy) > 0);
-    const text = `Then let ${nameOfNode(decision.promotedReplica)}, which is the most recent, serve the slots`;
+    const text = say`Then let ${mention(decision.promotedReplica)}, which is the most recent, serve the slots`;
     return [
       ...fuller.map(saveRemedy),
       lossyFix(topology, recovery, text, `at least ${counted(discarded, 'key')}`),
@@ -157,7 +161,7 @@ function outageRemedies(topology: Topology, recovery: Recovery, outage: Outage):
         fixRemedy(
           topology,
           recovery,
-          `${isAlone(decision.promotedReplica) ? 'Do not send CLUSTER MEET, which can delete keys. ' : ''}Make ${nameOfNode(decision.promotedReplica)} the master of these slots, with its keys`,
+          say`${isAlone(decision.promotedReplica) ? 'Do not send CLUSTER MEET, which can delete keys. ' : ''}Make ${mention(decision.promotedReplica)} the master of these slots, with its keys`,
         ),
       ];
     case 'wait':
@@ -182,7 +186,7 @@ function outageRemedies(topology: Topology, recovery: Recovery, outage: Outage):
       }
       if (node.masterId !== master.id) return [saveRemedy(node)];
       const promotion = takeover(topology, node, 'To continue with the data of the replica, promote it');
-      const discards = `what ${nameOfNode(master)} has written since`;
+      const discards = say`what ${mention(master)} has written since`;
       return [
         saveRemedy(node),
         { ...promotion, command: plusFlags(promotion.command, '--allow-data-loss'), discards },
@@ -205,7 +209,7 @@ function busRemedies(
   return [
     {
       action: 'connect',
-      text: `Make sure that the other nodes reach the bus port ${promotedReplica.busPort} of ${nameOfNode(promotedReplica)}`,
+      text: say`Make sure that the other nodes reach the bus port ${promotedReplica.busPort} of ${mention(promotedReplica)}`,
     },
   ];
 }
@@ -213,7 +217,7 @@ function busRemedies(
 function takeover(
   topology: Topology,
   replica: ClusterNode,
-  text: string,
+  text: Text,
 ): Remedy & { command: AdvisedCommand } {
   return {
     action: 'run',
@@ -228,7 +232,7 @@ function promotionRemedies(
   master: ClusterNode,
   promotedReplica: ClusterNode,
 ): Remedy[] {
-  const text = `Promote ${nameOfNode(promotedReplica)}${isUp(master) ? ' now' : ''}`;
+  const text = say`Promote ${mention(promotedReplica)}${isUp(master) ? ' now' : ''}`;
   // The other side of a partition may be electing another replica.
   const isBeyondPartition =
     recovery.isPartitioned && !isUp(master) && !recovery.partitions[0]?.includes(promotedReplica);
@@ -247,7 +251,7 @@ function promotionRemedies(
     recovery.outages.some(
       (outage) => outage.master === master && predictElection(topology, outage, master).comes === 'yes',
     );
-  const otherwise = (step: string): string => `Only if none will be, ${asClause(step)}`;
+  const otherwise = (step: Text): Text => say`Only if none will be, ${asClause(step)}`;
   const promotions = mayBeElected
     ? [
         inspect(
@@ -288,9 +292,9 @@ function returnRemedies(topology: Topology, master: ClusterNode, promotedReplica
     wasImporting && promotedReplica.view?.brand === 'valkey'
       ? '. If another tool was moving slots to it, delete entries like [6001-<-ID] from its nodes.conf, or it can take its slots back with old data'
       : '';
-  const textFor = (name: string, successor: string): string =>
-    `Start ${name} only after that: if it returns without its data, its replicas delete theirs. Copy its files first: it overwrites any writes that ${successor} has missed${ofImports}`;
-  const text = textFor(nameOfNode(master), nameOfNode(promotedReplica));
+  const textFor = (name: Text, successor: Text): Text =>
+    say`Start ${name} only after that: if it returns without its data, its replicas delete theirs. Copy its files first: it overwrites any writes that ${successor} has missed${ofImports}`;
+  const text = textFor(mention(master), mention(promotedReplica));
   return [withPlural({ action: 'start', text, nodes: [master.id] }, textFor('each master', 'its successor'))];
 }
 
@@ -311,7 +315,7 @@ function waitingRemedies(
   if (!loadsSnapshot || best.masterId !== node.id || keysOf(best) === 0) return waiting;
   if (writesMissed(topology, best, node) !== undefined) return [saveRemedy(best), ...waiting];
   return [
-    takeover(topology, best, `Promote ${nameOfNode(best)}, or the snapshot overwrites its newer data`),
+    takeover(topology, best, say`Promote ${mention(best)}, or the snapshot overwrites its newer data`),
     ...waiting,
   ];
 }
@@ -354,15 +358,15 @@ function lastRemedies(topology: Topology, recovery: Recovery, master: ClusterNod
   // One command gives up all these shards, so it comes after the attempts to start each.
   if (isRefused || awaitsElection(topology, recovery) || lost.at(-1)?.master !== master) return remedies;
   const hasOldCopies = lost.some(({ decision }) => decision.action !== 'give-up');
-  const whose = lost.length === 1 ? nameOfNode(master) : `these ${lost.length} masters`;
+  const whose = lost.length === 1 ? mention(master) : `these ${lost.length} masters`;
   const giveUp: Remedy = {
     action: 'run',
     text: hasOldCopies
-      ? `If the data of ${whose} is older or gone for good, continue with what is left`
+      ? say`If the data of ${whose} is older or gone for good, continue with what is left`
       : lost.length === 1
         ? 'If the data is gone for good, serve the slots without it'
         : `If the data of these ${lost.length} shards is gone for good, serve their slots without it`,
-    discards: lossesOf(topology, lost).join(', and '),
+    discards: joinText(lossesOf(topology, lost), ', and '),
     command: plusFlags(fixLine(topology, recovery), ...(hasOldCopies ? ['--allow-data-loss'] : [])),
   };
   const restore = inspect(
@@ -374,13 +378,13 @@ function lastRemedies(topology: Topology, recovery: Recovery, master: ClusterNod
 function shardStartRemedy(recovery: Recovery, master: ClusterNode, down: readonly ClusterNode[]): Remedy {
   const copy = recovery.outages.find((outage) => outage.master === master)?.copies[0];
   const hasCopy = copy !== undefined && keysOf(copy) > 0;
-  const caution = hasCopy ? `, unless that is older than the data of ${nameOfNode(copy)}` : '';
+  const caution = hasCopy ? say`, unless that is older than the data of ${mention(copy)}` : '';
   const newestFirst =
     'start the one with the newest data on disk, and check again before you start the others. Copy the files of all first: a master overwrites its replicas';
   const text =
     down.length === 1
-      ? `Start ${namesOf(down)} again, with its data${caution}`
-      : `Of ${namesOf(down)}, ${newestFirst}`;
+      ? say`Start ${namesOf(down)} again, with its data${caution}`
+      : say`Of ${namesOf(down)}, ${newestFirst}`;
   const start: Remedy = { action: 'start', text, nodes: down.map(({ id }) => id) };
   const plural =
     down.length === 1 ? 'Start them again, with their data' : `Of the nodes of each shard, ${newestFirst}`;
@@ -393,14 +397,14 @@ function chainFindings(topology: Topology, recovery: Recovery): Finding[] {
     const followed =
       nodeById(topology, masterId)?.role !== 'replica'
         ? 'a node that no longer exists'
-        : `${nameOfId(topology, masterId)}, which is a replica itself`;
-    const text = `Make it a replica of ${nameOfNode(master)}`;
+        : say`${mention(nameOfId(topology, masterId))}, which is a replica itself`;
+    const text = say`Make it a replica of ${mention(master)}`;
     const lost = keysLostByRehoming(topology, recovery, replica);
     const remedies =
       lost === 0
         ? [fixRemedy(topology, recovery, text)]
         : [saveRemedy(replica), lossyFix(topology, recovery, text, counted(lost, 'key'))];
-    const message = `Replica ${nameOfNode(replica)} follows ${followed}, so it cannot replace a master.`;
+    const message = say`Replica ${mention(replica)} follows ${followed}, so it cannot replace a master.`;
     return { ...cause('replica-without-master', message, [replica], remedies), severity: 'warning' };
   });
 }

@@ -1,9 +1,12 @@
 /**
  * Finds copies that may be far older than the data of their master, whose disk trib cannot see. Pure.
  */
+
 import { counted } from '../../core/counted.ts';
+import { say, type Text } from '../../core/text.ts';
+import { mention } from '../../protocol/text/addresses.ts';
 import { isUp } from '../model/node-state.ts';
-import { type ClusterNode, nameOfNode, type Topology, viewsOf } from '../model/topology.ts';
+import { type ClusterNode, type Topology, viewsOf } from '../model/topology.ts';
 import { hasSynced, keysOf } from './copies.ts';
 
 /** Servers report whole seconds, and trib queries them a moment apart. */
@@ -13,16 +16,16 @@ const toleranceSeconds = 2;
  * The writes of `master` that `copy` may lack beyond ordinary lag, as a noun phrase. Undefined if it was connected for
  * as long as the master is known to have run.
  */
-export function writesMissed(topology: Topology, copy: ClusterNode, master: ClusterNode): string | undefined {
-  const [name, writer] = [nameOfNode(copy), nameOfNode(master)];
+export function writesMissed(topology: Topology, copy: ClusterNode, master: ClusterNode): Text | undefined {
+  const [name, writer] = [mention(copy), mention(master)];
   // In a cluster without keys, every replica is empty.
   if (awaitsFirstCopy(copy) && topology.nodes.some((node) => keysOf(node) > 0))
-    return `every key of ${writer}`;
-  if (!hasSynced(copy)) return `every write of ${writer} that ${name} has not received`;
+    return say`every key of ${writer}`;
+  if (!hasSynced(copy)) return say`every write of ${writer} that ${name} has not received`;
   const downSeconds = copy.view?.replication.downSeconds ?? 0;
   const missedSeconds = secondsMissed(downSeconds, secondsGone(topology, master) ?? downSeconds);
   return missedSeconds > 0
-    ? `the writes of ${writer} in the ${counted(missedSeconds, 'second')} or more that it ran without ${name}`
+    ? say`the writes of ${writer} in the ${counted(missedSeconds, 'second')} or more that it ran without ${name}`
     : undefined;
 }
 

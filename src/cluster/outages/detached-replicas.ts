@@ -1,7 +1,8 @@
 /** Finds the replicas that make it dangerous to reconnect nodes at new addresses. Pure. */
 
 import { counted } from '../../core/counted.ts';
-import { sameAddress } from '../../protocol/text/addresses.ts';
+import { say, type Text } from '../../core/text.ts';
+import { mention, sameAddress } from '../../protocol/text/addresses.ts';
 import { isUp } from '../model/node-state.ts';
 import { type ClusterNode, nameOfNode, replicasOf, slotHolders, type Topology } from '../model/topology.ts';
 import { hasForeignData, hasKeysBeyond, keysOf, lagBehind } from './copies.ts';
@@ -13,9 +14,9 @@ const pingBytes = 14;
 export interface Ahead {
   readonly replica: ClusterNode;
   /** A noun phrase. */
-  readonly loss: string;
+  readonly loss: Text;
   /** A sentence. */
-  readonly message: string;
+  readonly message: Text;
 }
 
 export function replicasAhead(topology: Topology): Ahead[] {
@@ -30,12 +31,12 @@ export function replicasAhead(topology: Topology): Ahead[] {
 
 function aheadOf(master: ClusterNode, replica: ClusterNode): Ahead | undefined {
   if (replica.view === undefined || master.view === undefined) return undefined;
-  const [name, ofMaster] = [nameOfNode(replica), nameOfNode(master)];
+  const [name, ofMaster] = [nameOfNode(replica), mention(master)];
   if (hasKeysBeyond(replica.view, master.view))
     return {
       replica,
-      loss: `the keys that only ${name} has`,
-      message: `${name} has ${counted(keysOf(replica), 'key')}, and would replace them by the ${keysOf(master)} of its master ${ofMaster}.`,
+      loss: say`the keys that only ${mention(name)} has`,
+      message: say`${mention(name)} has ${counted(keysOf(replica), 'key')}, and would replace them by the ${keysOf(master)} of its master ${ofMaster}.`,
     };
   const { former, offset = 0 } = master.view.replication;
   // A snapshot has only the last replication ID, but the offsets of a shard go on through failovers and restarts from snapshots.
@@ -44,8 +45,8 @@ function aheadOf(master: ClusterNode, replica: ClusterNode): Ahead | undefined {
   if (aheadBytes <= 0 || aheadBytes % pingBytes === 0) return undefined;
   return {
     replica,
-    loss: `the later writes of ${name}`,
-    message: `${name} has a higher replication offset than its master ${ofMaster}, and would lose the later writes.`,
+    loss: say`the later writes of ${mention(name)}`,
+    message: say`${mention(name)} has a higher replication offset than its master ${ofMaster}, and would lose the later writes.`,
   };
 }
 

@@ -4,18 +4,13 @@
  */
 
 import { counted } from '../../core/counted.ts';
+import { say, type Text } from '../../core/text.ts';
+import { mention } from '../../protocol/text/addresses.ts';
 import type { NodeLine } from '../../protocol/text/nodes.ts';
 import { whyNoCandidate } from '../checks/eligibility.ts';
 import { isFailing } from '../model/merge.ts';
 import { hasLostItsAddress, isGone, isUp, stateOf } from '../model/node-state.ts';
-import {
-  type ClusterNode,
-  lineIn,
-  nameOfNode,
-  replicasOf,
-  slotHolders,
-  type Topology,
-} from '../model/topology.ts';
+import { type ClusterNode, lineIn, replicasOf, slotHolders, type Topology } from '../model/topology.ts';
 import { rankCopies, slotsFollowedBy } from './copies.ts';
 import { secondsGone } from './copy-age.ts';
 import type { Outage, Recovery } from './recovery.ts';
@@ -28,7 +23,7 @@ export interface ComingElection {
   readonly inSeconds: number;
 }
 
-export type Election = ComingElection | { readonly comes: 'no' | 'unknown'; readonly reason: string };
+export type Election = ComingElection | { readonly comes: 'no' | 'unknown'; readonly reason: Text };
 
 export const defaultNodeTimeoutMs = 15_000;
 /** After the node timeout, the masters exchange their reports, and a replica waits up to a second. */
@@ -53,10 +48,10 @@ export function hasSettings({ nodes }: Topology): boolean {
 
 /** Assumes that the master stays away. */
 export function predictElection(topology: Topology, { decision }: Outage, master: ClusterNode): Election {
-  const name = nameOfNode(master);
+  const name = mention(master);
   const all = replicasOf(topology, master.id);
   const replicas = all.filter((node) => !isGone(topology, node));
-  if (replicas.length === 0) return never(`${name} has no ${all.length === 0 ? '' : 'live '}replica`);
+  if (replicas.length === 0) return never(say`${name} has no ${all.length === 0 ? '' : 'live '}replica`);
 
   const masters = slotHolders(topology);
   const quorum = Math.floor(masters.length / 2) + 1;
@@ -76,29 +71,29 @@ export function predictElection(topology: Topology, { decision }: Outage, master
   const eligible = asked.filter((_, index) => reasons[index] === undefined);
   if (eligible.length === 0)
     return asked[0] === undefined || asked.length < replicas.length
-      ? uncertain(`a replica of ${name} cannot be asked`)
-      : never(`no replica of ${name} can be elected. ${nameOfNode(asked[0])} ${reasons[0]}`);
+      ? uncertain(say`a replica of ${name} cannot be asked`)
+      : never(say`no replica of ${name} can be elected. ${mention(asked[0])} ${reasons[0] ?? ''}`);
 
   const [best, ...others] = eligible.filter(
     (replica) => voters.filter((voter) => votesFor(topology, voter, replica)).length >= quorum,
   );
   if (best === undefined)
-    return uncertain(`no replica of ${name} is known to reach a majority of the masters`);
+    return uncertain(say`no replica of ${name} is known to reach a majority of the masters`);
   // Some releases stop pinging a node whose address they have dropped, and never flag it.
   if (hasLostItsAddress(topology, master) && !lineOf(best, master)?.flags.includes('fail'))
-    return uncertain(`another node has the address of ${name}, which can prevent an election`);
+    return uncertain(say`another node has the address of ${name}, which can prevent an election`);
   if (decision.action !== 'promote' && decision.action !== 'wait')
-    return uncertain(`${nameOfNode(best)} can be elected, but may lack the data of ${name}`);
+    return uncertain(say`${mention(best)} can be elected, but may lack the data of ${name}`);
   const { inSeconds, isOverdue } = timing(best);
-  if (isOverdue) return uncertain(`the election of ${nameOfNode(best)} is overdue, and its log may say why`);
+  if (isOverdue) return uncertain(say`the election of ${mention(best)} is overdue, and its log may say why`);
   return { comes: 'yes', candidates: [best, ...others], inSeconds };
 }
 
-function never(reason: string): Election {
+function never(reason: Text): Election {
   return { comes: 'no', reason };
 }
 
-function uncertain(reason: string): Election {
+function uncertain(reason: Text): Election {
   return { comes: 'unknown', reason };
 }
 

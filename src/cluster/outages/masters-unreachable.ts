@@ -1,6 +1,7 @@
 /** Marks a repair that is refused because it would replace masters which may have the only copy of their keys. */
-import type { Hint, Text } from '../../core/advice.ts';
+import type { Hint } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
+import type { Text } from '../../core/text.ts';
 
 export class MastersUnreachable extends TribError {
   readonly count: number;

@@ -1,11 +1,13 @@
 /** Says whether the errors of a cluster end without the operator, and about when. Pure. */
 
 import { roughly } from '../../core/duration.ts';
+import { say, type Text } from '../../core/text.ts';
+import { mention } from '../../protocol/text/addresses.ts';
 import { infoNumber } from '../../protocol/text/info.ts';
 import { isOnlyPaused } from '../checks/refused-writes.ts';
 import type { Finding, FindingKind } from '../findings/finding.ts';
 import { describeState, isGone, stateOf } from '../model/node-state.ts';
-import { type ClusterNode, nameOfNode, nodeById, type Topology } from '../model/topology.ts';
+import { type ClusterNode, nodeById, type Topology } from '../model/topology.ts';
 import { isLocked } from '../settings/write-lock.ts';
 import { writesMissed } from './copy-age.ts';
 import { hasSettings, predictElection } from './election.ts';
@@ -16,13 +18,13 @@ export interface Outlook {
   readonly heals: 'yes' | 'no' | 'unknown';
   /** An estimate, if it heals. */
   readonly inSeconds?: number | undefined;
-  readonly message: string;
+  readonly message: Text;
 }
 
 /** The outlook for one finding. */
 interface Prospect extends Omit<Outlook, 'message'> {
   /** A clause. Without it, the finding says enough. */
-  readonly reason?: string;
+  readonly reason?: Text;
 }
 
 /** The findings of so many nodes fit on the screen with the outlook. */
@@ -55,14 +57,14 @@ export function outlookOf(
   ).length;
   const reason =
     worst.reason !== undefined && silent > fewNodes
-      ? `${worst.reason}. In all, ${silent} of ${topology.nodes.length} nodes do not answer`
+      ? say`${worst.reason}. In all, ${silent} of ${topology.nodes.length} nodes do not answer`
       : worst.reason;
   const subject = isOutage ? 'The outage' : 'This';
   const verb = `${{ yes: 'will', no: 'will not', unknown: 'may or may not' }[heals]} ${isOutage ? 'end' : 'heal'}`;
   const when = inSeconds === undefined ? '' : ` in about ${roughly(inSeconds * 1000)}`;
-  const sentence = `${subject} ${verb} by itself${when}${reason === undefined ? '' : `: ${reason}`}.`;
+  const sentence = say`${subject} ${verb} by itself${when}${reason === undefined ? '' : say`: ${reason}`}.`;
   const isHarmless = causes.every(({ kind }) => kind === 'unreachable');
-  return { heals, inSeconds, message: isHarmless ? `${sentence} All slots are served.` : sentence };
+  return { heals, inSeconds, message: isHarmless ? say`${sentence} All slots are served.` : sentence };
 }
 
 function worse(a: Prospect, b: Prospect): Prospect {
@@ -83,7 +85,7 @@ function prospectOf(topology: Topology, outages: readonly Outage[], cause: Findi
       return isUrgent
         ? {
             ...prospect,
-            reason: `${prospect.reason}. Do not wait: it will overwrite the data of its replica`,
+            reason: say`${prospect.reason ?? ''}. Do not wait: it will overwrite the data of its replica`,
           }
         : prospect;
     }
@@ -117,10 +119,10 @@ function ofElection(topology: Topology, outage: Outage, master: ClusterNode): Pr
     const then =
       election.comes === 'yes'
         ? `a replica will be elected in about ${roughly(election.inSeconds * 1000)}. Do not restart it before that`
-        : `do not count on a failover: ${election.reason}`;
+        : say`do not count on a failover: ${election.reason}`;
     return {
       heals: 'unknown',
-      reason: `${nameOfNode(master)} may still be running. If it has failed, ${then}`,
+      reason: say`${mention(master)} may still be running. If it has failed, ${then}`,
     };
   }
   if (election.comes !== 'yes') return { heals: election.comes, reason: election.reason };
@@ -130,13 +132,13 @@ function ofElection(topology: Topology, outage: Outage, master: ClusterNode): Pr
   } = election;
   const assumed = best.view?.settings === undefined ? ', later if the node timeout is above its default' : '';
   const missed = writesMissed(topology, best, master);
-  const loss = missed === undefined ? '' : `. That discards ${missed}`;
-  const promotedReplica = rival === undefined ? nameOfNode(best) : 'a replica';
-  return { heals: 'yes', inSeconds, reason: `${promotedReplica} will be elected${assumed}${loss}` };
+  const loss = missed === undefined ? '' : say`. That discards ${missed}`;
+  const promotedReplica = rival === undefined ? mention(best) : 'a replica';
+  return { heals: 'yes', inSeconds, reason: say`${promotedReplica} will be elected${assumed}${loss}` };
 }
 
 function ofNode(topology: Topology, node: ClusterNode): Prospect {
-  const reason = `${nameOfNode(node)} ${describeState(topology, node)}`;
+  const reason = say`${mention(node)} ${describeState(topology, node)}`;
   const state = stateOf(topology, node);
   if (state === 'loading') {
     const info = node.view?.info;
@@ -161,11 +163,11 @@ function ofRefusedWrites(node: ClusterNode): Prospect {
   if (isLocked(node.view?.settings ?? new Map()))
     return {
       heals: 'no',
-      reason: `a cutover has locked ${nameOfNode(node)}, and only a sync with --release ends that`,
+      reason: say`a cutover has locked ${mention(node)}, and only a sync with --release ends that`,
     };
   if (!isOnlyPaused(node))
-    return { heals: 'unknown', reason: `${nameOfNode(node)} refuses writes while the cause below lasts` };
+    return { heals: 'unknown', reason: say`${mention(node)} refuses writes while the cause below lasts` };
   const leftMs = node.view?.pause?.leftMs;
-  const reason = `the pause of ${nameOfNode(node)} has a time limit`;
+  const reason = say`the pause of ${mention(node)} has a time limit`;
   return { heals: 'yes', inSeconds: leftMs && Math.ceil(leftMs / 1000), reason };
 }

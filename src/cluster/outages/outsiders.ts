@@ -2,7 +2,8 @@
 
 import { advice, asAlternative, type Remedy } from '../../core/advice.ts';
 import { counted } from '../../core/counted.ts';
-import { sameAddress } from '../../protocol/text/addresses.ts';
+import { say } from '../../core/text.ts';
+import { mention, sameAddress } from '../../protocol/text/addresses.ts';
 import type { Finding } from '../findings/finding.ts';
 import { hasLostItsAddress, isAlone, isUp } from '../model/node-state.ts';
 import type { ClusterNode, Topology } from '../model/topology.ts';
@@ -40,9 +41,9 @@ export function withOutdatedFile({ outsiders = [], listed = [] }: Topology): Clu
 }
 
 export function outdatedFileRemedy(topology: Topology, node: ClusterNode): Remedy {
-  const name = nameOfNode(node);
+  const name = mention(node);
   return inspect(
-    `If ${name} is that master, stop it, move only its nodes.conf away, and start it again. Then bring it back with its keys`,
+    say`If ${name} is that master, stop it, move only its nodes.conf away, and start it again. Then bring it back with its keys`,
     advice`trib fix ${seedsOf(topology, [node])}`,
   );
 }
@@ -59,7 +60,7 @@ export function outsiderFindings(topology: Topology, { outages }: Recovery): Fin
     .filter((node) => isUp(node) && !outages.some(({ copies }) => copies.includes(node)))
     .map((node) => {
       const what = isAlone(node) ? 'is not a member of this cluster' : 'is a member of another cluster';
-      const message = `${nameOfNode(node)} ${what}. It has ${counted(keysOf(node), 'key')}.`;
+      const message = say`${mention(node)} ${what}. It has ${counted(keysOf(node), 'key')}.`;
       const isUsed = keysOf(node) > 0 || node.slotCount > 0;
       const add: Remedy = {
         action: 'inspect',

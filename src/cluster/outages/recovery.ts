@@ -3,6 +3,7 @@
  * serve them. `fix` turns these decisions into steps, `check` into remedies, and the preflight compares every plan with
  * them. Pure.
  */
+import type { Text } from '../../core/text.ts';
 import { SLOT_COUNT } from '../../protocol/slots/key-slot.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import { hasLostAddresses } from '../addresses/separation.ts';
@@ -117,7 +118,7 @@ export function keysDiscarded({ copies, decision }: Outage): number {
 }
 
 /** The writes that the promoted replica may lack, and that only the files of the absent master would have: a noun phrase. */
-export function writesAtRisk(topology: Topology, { master, decision }: Outage): string | undefined {
+export function writesAtRisk(topology: Topology, { master, decision }: Outage): Text | undefined {
   if (master === undefined || isUp(master) || !('promotedReplica' in decision)) return undefined;
   // The master itself has returned with a new ID.
   if (decision.promotedReplica.role === 'master' && hasReplaced(topology, decision.promotedReplica, master))

@@ -1,19 +1,15 @@
 /** Finds groups of nodes that are apart, and the masters that would lose their keys if the groups joined. Pure. */
-import { advice, say } from '../../core/advice.ts';
+
+import { advice } from '../../core/advice.ts';
 import { counted } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
+import { say } from '../../core/text.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
+import { mention } from '../../protocol/text/addresses.ts';
 import { connectedGroups } from '../addresses/separation.ts';
 import { isFailing, settledLineIn } from '../model/merge.ts';
 import { isUp } from '../model/node-state.ts';
-import {
-  type ClusterNode,
-  distinctViews,
-  lineIn,
-  nameOfNode,
-  type Topology,
-  viewsOf,
-} from '../model/topology.ts';
+import { type ClusterNode, distinctViews, lineIn, type Topology, viewsOf } from '../model/topology.ts';
 import { hasAllWritesOf, keysOf } from './copies.ts';
 
 /** Two masters that claim the same slots and do not exchange their claims. */
@@ -123,7 +119,7 @@ function rivalsAmong(nodes: readonly ClusterNode[], areApart: boolean): Rivals[]
 export function rivalry({ winner, loser }: Rivals, seeds: string): TribError {
   return new TribError(
     'unsafe',
-    `${nameOfNode(winner)} has replaced ${nameOfNode(loser)}, which does not know that, and would delete its ${counted(keysOf(loser), 'key')} if they met.`,
+    say`${mention(winner)} has replaced ${mention(loser)}, which does not know that, and would delete its ${counted(keysOf(loser), 'key')} if they met.`,
     {
       hint: say`No node was reconnected. To see the copies and how to keep them: ${advice`trib check ${seeds}`}`,
     },

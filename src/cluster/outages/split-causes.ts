@@ -2,18 +2,13 @@
 
 import { advice, asAlternative, type Remedy } from '../../core/advice.ts';
 import { counted } from '../../core/counted.ts';
+import { joinText, say } from '../../core/text.ts';
 import { formatRanges } from '../../protocol/slots/slot-set.ts';
+import { mention } from '../../protocol/text/addresses.ts';
 import type { Finding } from '../findings/finding.ts';
 import { listNodes } from '../findings/finding.ts';
 import { isUp, loadingMasters } from '../model/node-state.ts';
-import {
-  type ClusterNode,
-  nameOfNode,
-  nodeById,
-  replicasOf,
-  slotHolders,
-  type Topology,
-} from '../model/topology.ts';
+import { type ClusterNode, nodeById, replicasOf, slotHolders, type Topology } from '../model/topology.ts';
 import { choicesBeside, fixRemedy, lossyFix } from '../remedies/by-fix.ts';
 import { savedFileOf, saveRemedy } from '../remedies/for-findings.ts';
 import { inspect, seedsOf } from '../remedies/remedy.ts';
@@ -31,10 +26,10 @@ export function splitFindings(topology: Topology, recovery: Recovery): Finding[]
     ({ winner, loser }) => !memberships.some((side) => side.includes(winner) && side.includes(loser)),
   );
   if (losers.length === 0) {
-    const groups = partitions.map(listNodes).join('; ');
+    const groups = joinText(partitions.map(listNodes), '; ');
     if (isPartitioned)
       return [
-        cause('partition', `These groups of nodes do not reach each other: ${groups}.`, nodes, [
+        cause('partition', say`These groups of nodes do not reach each other: ${groups}.`, nodes, [
           ...exposedNodes(topology, recovery).map(saveRemedy),
           connect,
         ]),
@@ -46,19 +41,21 @@ export function splitFindings(topology: Topology, recovery: Recovery): Finding[]
       ahead.length === 0
         ? [fixRemedy(topology, recovery, 'Reconnect them')]
         : choicesBeside(topology, recovery, ahead);
-    return [cause('partition', [message, ...ahead.map((one) => one.message)].join(' '), nodes, remedies)];
+    return [
+      cause('partition', joinText([message, ...ahead.map((one) => one.message)], ' '), nodes, remedies),
+    ];
   }
   const sides = (areTwoClusters ? memberships : partitions).map((side) => {
     const keys = side.reduce((sum, node) => sum + (node.role === 'master' ? keysOf(node) : 0), 0);
     return side.some(({ role }) => role === 'master')
-      ? `${listNodes(side)} with ${counted(keys, 'key')}`
+      ? say`${listNodes(side)} with ${counted(keys, 'key')}`
       : listNodes(side);
   });
   const keys = losers.reduce((sum, loser) => sum + keysOf(loser), 0);
   const headline = areTwoClusters
     ? 'Two clusters are entangled'
     : 'The cluster is split, and both sides may have taken writes';
-  const message = `${headline}: ${sides.join('; ')}. They claim the same slots. If they join, the masters with the lower epoch delete their keys: ${holdings(losers)}.`;
+  const message = say`${headline}: ${joinText(sides, '; ')}. They claim the same slots. If they join, the masters with the lower epoch delete their keys: ${holdings(losers)}.`;
   const join = lossyFix(topology, recovery, 'Join them', `up to ${counted(keys, 'key')}`);
   const separate = inspect(
     'To keep both clusters, send no CLUSTER MEET. On each node, run CLUSTER FORGET for every node of the other cluster, all within 60 s',
@@ -95,7 +92,7 @@ function restoreRemedies(topology: Topology, rivals: Recovery['rivals']): Remedy
     .filter(({ winner, losesData }) => losesData && isOfOtherShard(winner))
     .map(({ loser, slots }) => ({
       action: 'run',
-      text: `Bring back the saved keys of ${nameOfNode(loser)}`,
+      text: say`Bring back the saved keys of ${mention(loser)}`,
       command: advice`trib restore ${savedFileOf(loser)} ${seedsOf(topology)} --range ${formatRanges(slots.ranges(), ',')}`,
     }));
 }
@@ -139,6 +136,6 @@ function networkRemedy(topology: Topology): Remedy {
   const loading = loadingMasters(topology);
   if (loading.length === 0)
     return { action: 'connect', text: 'Restore the network between them, for client ports and bus ports' };
-  const text = `Before you restore the network, let ${listNodes(loading)} finish loading, and check again`;
+  const text = say`Before you restore the network, let ${listNodes(loading)} finish loading, and check again`;
   return { action: 'wait', text, nodes: loading.map(({ id }) => id) };
 }

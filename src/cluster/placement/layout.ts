@@ -7,7 +7,8 @@
 import { minBy, sumOf } from '../../core/collections.ts';
 import { counted } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
-import { type Address, formatAddress, sameAddress } from '../../protocol/text/addresses.ts';
+import { say, type Text } from '../../core/text.ts';
+import { type Address, mention, sameAddress } from '../../protocol/text/addresses.ts';
 import { zoneKey } from './zone-names.ts';
 
 export interface LayoutNode {
@@ -74,7 +75,7 @@ function refuseTooFewFor(
     if (count >= wanted) continue;
     throw new TribError(
       'usage',
-      `${formatAddress(master.address)} would have ${counted(count, 'replica')}, but each master needs ${wanted}.`,
+      say`${mention(master.address)} would have ${counted(count, 'replica')}, but each master needs ${wanted}.`,
     );
   }
 }
@@ -257,12 +258,12 @@ function exchange(open: readonly Place[], cost: Cost, assign: Assign): void {
 }
 
 /** Warns about replicas in the zone or on the host of their master: a sentence each. */
-export function placementWarnings({ replicas }: LaidOut): string[] {
+export function placementWarnings({ replicas }: LaidOut): Text[] {
   return replicas.flatMap(({ node, master }) => {
-    const names = [formatAddress(node.address), formatAddress(master.address)];
+    const [replica, ofMaster] = [mention(node.address), mention(master.address)];
     if (sharesZone(node, master))
-      return [`${names[0]} is in the zone of its master ${names[1]}, ${node.zone}.`];
-    if (sharesHost(node, master)) return [`${names[0]} is on the host of its master ${names[1]}.`];
+      return [say`${replica} is in the zone of its master ${ofMaster}, ${node.zone ?? ''}.`];
+    if (sharesHost(node, master)) return [say`${replica} is on the host of its master ${ofMaster}.`];
     return [];
   });
 }

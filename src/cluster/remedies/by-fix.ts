@@ -1,6 +1,9 @@
 /** Decides whether `trib fix` is advised, with which arguments, and names what it discards. Pure. */
-import { type AdvisedCommand, advice, asAlternative, plusFlags, type Remedy } from '../../core/advice.ts';
+
+import { advice, asAlternative, plusFlags, type Remedy } from '../../core/advice.ts';
+import { type AdvisedCommand, joinText, say, type Text } from '../../core/text.ts';
 import { listRanges, SlotSet } from '../../protocol/slots/slot-set.ts';
+import { mention } from '../../protocol/text/addresses.ts';
 import { isAlone, isUp } from '../model/node-state.ts';
 import {
   type ClusterNode,
@@ -68,7 +71,7 @@ export function fixLine(topology: Topology, { outages }: Recovery): AdvisedComma
 }
 
 /** Advises `trib fix` if it would run. */
-export function fixRemedy(topology: Topology, recovery: Recovery, text: string): Remedy {
+export function fixRemedy(topology: Topology, recovery: Recovery, text: Text): Remedy {
   const command = fixCommand(topology, recovery);
   return command === undefined ? checkAgain(topology) : { action: 'run', text, command };
 }
@@ -81,7 +84,7 @@ export function lastResorts(topology: Topology, { outages }: Recovery): Outage[]
 }
 
 /** What `trib fix` discards of these shards. */
-export function lossesOf(topology: Topology, outages: readonly Outage[]): string[] {
+export function lossesOf(topology: Topology, outages: readonly Outage[]): Text[] {
   const givenUp = outages.flatMap(({ decision, slots }) =>
     decision.action === 'give-up' ? slots.ranges() : [],
   );
@@ -94,9 +97,9 @@ export function lossesOf(topology: Topology, outages: readonly Outage[]): string
 }
 
 /** The command repairs all shards, so it also names what the others lose. */
-export function lossyFix(topology: Topology, recovery: Recovery, text: string, loss: string): Remedy {
+export function lossyFix(topology: Topology, recovery: Recovery, text: Text, loss: Text): Remedy {
   if (awaitsElection(topology, recovery)) return checkAgain(topology);
-  const discards = [loss, ...lossesOf(topology, recovery.outages)].join(', and ');
+  const discards = joinText([loss, ...lossesOf(topology, recovery.outages)], ', and ');
   return {
     action: 'run',
     text,
@@ -110,12 +113,15 @@ export function choicesBeside(topology: Topology, recovery: Recovery, ahead: rea
   const promotions = ahead.map(
     ({ replica }): Remedy => ({
       action: 'run',
-      text: `If ${nameOfNode(replica)} has the right data, promote it`,
+      text: say`If ${mention(replica)} has the right data, promote it`,
       discards: 'what only its master has',
       command: advice`trib failover ${seedsOf(topology)} ${nameOfNode(replica)} --takeover --allow-data-loss`,
     }),
   );
-  const loss = ahead.map((one) => one.loss).join(' and ');
+  const loss = joinText(
+    ahead.map((one) => one.loss),
+    ' and ',
+  );
   return [
     ...promotions,
     { ...checkAgain(topology), text: 'Then check again' },

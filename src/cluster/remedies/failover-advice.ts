@@ -1,5 +1,6 @@
 /** Advises how a master gives its slots to its own replica, which keeps the shard. Pure. */
-import { advice, say, type Text } from '../../core/advice.ts';
+import { advice } from '../../core/advice.ts';
+import { say, type Text } from '../../core/text.ts';
 import type { ClusterNode, Topology } from '../model/topology.ts';
 import { replicasOf } from '../model/topology.ts';
 import { argumentFor, seedsOf } from './remedy.ts';

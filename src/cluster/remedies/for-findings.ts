@@ -1,9 +1,10 @@
 /** Finds the remedies for single nodes, and for findings that do not depend on where the data is. Pure. */
 
-import { type AdvisedCommand, advice, asAlternative, type Remedy } from '../../core/advice.ts';
+import { advice, asAlternative, type Remedy } from '../../core/advice.ts';
 import { BUS_PORT_OFFSET } from '../../core/ports.ts';
 import { shortList } from '../../core/short-list.ts';
-import { formatAddress, sameAddress } from '../../protocol/text/addresses.ts';
+import { type AdvisedCommand, say, type Text } from '../../core/text.ts';
+import { mention, sameAddress } from '../../protocol/text/addresses.ts';
 import { isRoutable } from '../../protocol/text/ips.ts';
 import { hasTrait } from '../../protocol/text/releases.ts';
 import { versionFrom } from '../../protocol/text/server-replies.ts';
@@ -194,7 +195,7 @@ function bindRemedies(topology: Topology, node: ClusterNode): Remedy[] {
   if (neighbor === undefined || pathEndOf(node) !== undefined) return [];
   const host = [node.ip, neighbor.address.host, listedIp(neighbor, neighbor.id)].find(isRoutable);
   if (host === undefined || versionFrom(node.view ?? neighbor).major >= 7) return [];
-  const text = `${nameOfNode(neighbor)} lists it at a loopback address, as happens on Redis 6 if bind begins with one. Let it announce its address`;
+  const text = say`${mention(neighbor)} lists it at a loopback address, as happens on Redis 6 if bind begins with one. Let it announce its address`;
   const command = redisCli(
     { address: { ...node.address, host } },
     'config',
@@ -210,7 +211,7 @@ function loneRemedies({ unanswered = [] }: Topology, name: string): Remedy[] {
   const create = inspect('Create a cluster', advice`trib create ${name} HOST:PORT HOST:PORT ...`);
   const add = asAlternative(inspect('Or add it to one', advice`trib add-node ${name} EXISTING_HOST:PORT`));
   if (unanswered.length === 0) return [create, add];
-  const text = `Nothing answers at ${shortList(unanswered.map(formatAddress))}. If a cluster ran there, start the node with the newest data on disk, and check again`;
+  const text = say`Nothing answers at ${shortList(unanswered.map(mention))}. If a cluster ran there, start the node with the newest data on disk, and check again`;
   return [{ action: 'start', text }, asAlternative({ ...create, text: 'Otherwise create a cluster' }), add];
 }
 
@@ -236,7 +237,7 @@ export function saveRemedy(node: ClusterNode): Remedy {
   return {
     action: 'save',
     nodes: [node.id],
-    text: `Save the keys of ${nameOfNode(node)}${isUnlinked ? ', and copy the RDB file out of its folder' : ''}`,
+    text: say`Save the keys of ${mention(node)}${isUnlinked ? ', and copy the RDB file out of its folder' : ''}`,
     command: isUnlinked ? redisCli(node, 'save') : redisCli(node, '--rdb', savedFileOf(node)),
   };
 }
@@ -256,8 +257,8 @@ function portRemedies(topology: Topology, node: ClusterNode): Remedy[] {
 
 /** Brings back a node that is not up. Not for a master that is gone and still has slots. */
 export function nodeRemedies(topology: Topology, node: ClusterNode): Remedy[] {
-  const [name, nodes] = [nameOfNode(node), [node.id]];
-  const onNode = (text: string, command?: AdvisedCommand): Remedy[] => [
+  const [name, nodes] = [mention(node), [node.id]];
+  const onNode = (text: Text, command?: AdvisedCommand): Remedy[] => [
     { action: 'inspect', text, nodes, ...(command !== undefined && { command }) },
   ];
   switch (stateOf(topology, node)) {
@@ -267,7 +268,7 @@ export function nodeRemedies(topology: Topology, node: ClusterNode): Remedy[] {
       return [
         {
           action: 'wait',
-          text: `Wait until ${name} has loaded its data`,
+          text: say`Wait until ${name} has loaded its data`,
           nodes,
           several: { text: 'Wait until they have loaded their data' },
         },
@@ -278,16 +279,19 @@ export function nodeRemedies(topology: Topology, node: ClusterNode): Remedy[] {
         redisCli(node, 'script', 'kill'),
       );
     case 'max-clients':
-      return onNode(`Close some clients of ${name}, then raise its maxclients`);
+      return onNode(say`Close some clients of ${name}, then raise its maxclients`);
     case 'denied':
-      if (node.silenceKind === 'tls') return onNode(`Correct the certificate or the TLS settings of ${name}`);
-      return onNode(`Give ${name} the password and the ACL users of the other nodes`);
+      if (node.silenceKind === 'tls')
+        return onNode(say`Correct the certificate or the TLS settings of ${name}`);
+      return onNode(say`Give ${name} the password and the ACL users of the other nodes`);
     case 'protected':
       return [unprotectRemedy(node)];
     case 'stale':
       return onNode('Let it answer', redisCli(node, 'config', 'set', 'replica-serve-stale-data', 'yes'));
     case 'not-clustered':
-      return onNode(`Save the data of ${name}, and restart it with cluster-enabled yes and its nodes.conf`);
+      return onNode(
+        say`Save the data of ${name}, and restart it with cluster-enabled yes and its nodes.conf`,
+      );
     case 'unreachable-from-here':
       return seemsJustFailed(topology, node)
         ? [justFailedRemedy(topology, node)]
@@ -306,7 +310,7 @@ export function nodeRemedies(topology: Topology, node: ClusterNode): Remedy[] {
 }
 
 function justFailedRemedy(topology: Topology, node: ClusterNode): Remedy {
-  const text = `${nameOfNode(node)} has probably just failed, or runs a slow command. Check again after the node timeout`;
+  const text = say`${mention(node)} has probably just failed, or runs a slow command. Check again after the node timeout`;
   return withPlural(
     { ...checkAgain(topology), nodes: [node.id], text },
     'They have probably just failed. Check again after the node timeout',
@@ -314,10 +318,10 @@ function justFailedRemedy(topology: Topology, node: ClusterNode): Remedy {
 }
 
 function reachRemedy(node: ClusterNode): Remedy {
-  const textFor = (name: string): string =>
-    `Run trib on a host that reaches ${name}, add --proxy, or list a forwarded port for it too. If that is not its address, correct its cluster-announce-* settings. If it has just failed, check again after the node timeout${node.silenceKind === 'no-reply' ? '. If it accepts connections but answers no client, it may be under CLIENT PAUSE ALL, which ends only by itself' : ''}`;
+  const textFor = (name: Text): Text =>
+    say`Run trib on a host that reaches ${name}, add --proxy, or list a forwarded port for it too. If that is not its address, correct its cluster-announce-* settings. If it has just failed, check again after the node timeout${node.silenceKind === 'no-reply' ? '. If it accepts connections but answers no client, it may be under CLIENT PAUSE ALL, which ends only by itself' : ''}`;
   return withPlural(
-    { action: 'connect', nodes: [node.id], text: textFor(nameOfNode(node)) },
+    { action: 'connect', nodes: [node.id], text: textFor(mention(node)) },
     textFor('each node'),
   );
 }
@@ -330,7 +334,7 @@ function startRemedies(topology: Topology, node: ClusterNode): Remedy[] {
       ? `, after you have copied ${whose} files: they may have writes that no other node has`
       : '';
   const start = withPlural(
-    { action: 'start', text: `Start ${nameOfNode(node)} again${caveat('its')}`, nodes: [node.id] },
+    { action: 'start', text: say`Start ${mention(node)} again${caveat('its')}`, nodes: [node.id] },
     `Start them again${caveat('their')}`,
   );
   if (!isRemovable(topology, node)) return [...saves, start];
@@ -385,9 +389,9 @@ function fileRemedies(topology: Topology, node: ClusterNode): Remedy[] {
       ? slotHolders(topology).some(mayHaveRestarted)
       : !isUp(master) || mayHaveRestarted(master);
   if (!isInDoubt || node.suspectedBy.length === 0) return [];
-  const textFor = (name: string): string =>
-    `Copy the files of ${name} first: it overwrites them with the data of a master that may have lost writes since`;
-  return [withPlural({ action: 'save', text: textFor(nameOfNode(node)), nodes: [node.id] }, textFor('each'))];
+  const textFor = (name: Text): Text =>
+    say`Copy the files of ${name} first: it overwrites them with the data of a master that may have lost writes since`;
+  return [withPlural({ action: 'save', text: textFor(mention(node)), nodes: [node.id] }, textFor('each'))];
 }
 
 export function checkAgain(topology: Topology): Remedy {
@@ -428,7 +432,7 @@ function removals(topology: Topology): Remedy[] {
     if (member === undefined || node.slotCount > 0 || 2 * strangers.length < views.length) return [];
     return asAlternative(
       inspect(
-        `If you have removed ${nameOfNode(node)}, finish that instead, because fix would bring it back`,
+        say`If you have removed ${mention(node)}, finish that instead, because fix would bring it back`,
         advice`trib del-node ${nameOfNode(member)} ${nameOfNode(node)} --if-exists`,
       ),
     );

@@ -1,6 +1,7 @@
 /** Builds the remedies and the commands that many findings share. Pure. */
 
-import { type AdvisedCommand, advice, type Remedy, type Text } from '../../core/advice.ts';
+import { advice, type Remedy } from '../../core/advice.ts';
+import type { AdvisedCommand, Text } from '../../core/text.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import { type ClusterNode, hasAddress, nameOfNode, type Topology } from '../model/topology.ts';
 
@@ -18,7 +19,7 @@ export function inspect(text: Text, command?: AdvisedCommand): Remedy {
   return command === undefined ? { action: 'inspect', text } : { action: 'inspect', text, command };
 }
 
-export function withPlural(remedy: Remedy, text: string, command?: AdvisedCommand): Remedy {
+export function withPlural(remedy: Remedy, text: Text, command?: AdvisedCommand): Remedy {
   return { ...remedy, several: { text, ...(command !== undefined && { command }) } };
 }
 

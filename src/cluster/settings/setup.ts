@@ -1,5 +1,6 @@
 /** Models all settings and users of a node. They include secrets, so they are never part of an event or a plan. Pure. */
 
+import { say, type Text } from '../../core/text.ts';
 import type { AclList } from '../../protocol/text/acl-rules.ts';
 import {
   allowSameSharedCommands,
@@ -11,10 +12,10 @@ import {
   userParts,
   withoutLacking,
 } from '../../protocol/text/acl-rules.ts';
+import { mention } from '../../protocol/text/addresses.ts';
 import type { InfoFields } from '../../protocol/text/info.ts';
 import { brandedVersion } from '../../protocol/text/server-replies.ts';
 import type { ClusterNode } from '../model/topology.ts';
-import { nameOfNode } from '../model/topology.ts';
 import type { Users } from './acl-users.ts';
 
 export type SetupPart = 'settings' | 'users' | 'categories';
@@ -76,10 +77,10 @@ export function differingNames(among: 'users' | 'roles', source: Setup, target: 
 }
 
 /** Warnings for whoever copies the users of this node. */
-export function uncopiedLines({ node, otherLines }: Setup): string[] {
+export function uncopiedLines({ node, otherLines }: Setup): Text[] {
   return [...otherLines.keys()].map(
     (kind) =>
-      `trib does not know the "${kind}" lines in ACL LIST of ${nameOfNode(node)}, and does not copy them. Set them by hand.`,
+      say`trib does not know the "${kind}" lines in ACL LIST of ${mention(node)}, and does not copy them. Set them by hand.`,
   );
 }
 

@@ -1,7 +1,10 @@
 /** Finds slots about whose owner the nodes disagree, and groups them into ranges on which the same nodes agree. */
+
 import { groupBy } from '../../core/collections.ts';
+import { joinText, say, type Text } from '../../core/text.ts';
 import { SLOT_COUNT } from '../../protocol/slots/key-slot.ts';
 import { listRanges, rangesOf } from '../../protocol/slots/slot-set.ts';
+import { mention } from '../../protocol/text/addresses.ts';
 import { type Finding, finding, listNodes } from '../findings/finding.ts';
 import {
   allAgreeAboutSlots,
@@ -27,7 +30,7 @@ export function findDisagreements(topology: Topology): Finding[] {
   }
   return [...groups.values()].map(({ opinions, slots }) => {
     const ranges = rangesOf(slots);
-    const message = `Nodes disagree about slots ${listRanges(ranges)}: ${describeViews(topology, views, opinions)}.`;
+    const message = say`Nodes disagree about slots ${listRanges(ranges)}: ${describeViews(topology, views, opinions)}.`;
     return finding('disagreement', 'error', message, views, ranges);
   });
 }
@@ -66,12 +69,13 @@ function describeViews(
   topology: Topology,
   views: readonly NodeView[],
   opinions: readonly (string | undefined)[],
-): string {
+): Text {
   const byOwner = groupBy(views.entries(), ([index]) => opinions[index]);
-  return [...byOwner]
-    .map(([owner, reporters]) => {
-      const name = owner === undefined ? 'unassigned' : `of ${nameOfId(topology, owner)}`;
-      return `${name} according to ${listNodes(reporters.map(([, view]) => view))}`;
-    })
-    .join('; ');
+  return joinText(
+    [...byOwner].map(([owner, reporters]) => {
+      const name = owner === undefined ? 'unassigned' : say`of ${mention(nameOfId(topology, owner))}`;
+      return say`${name} according to ${listNodes(reporters.map(([, view]) => view))}`;
+    }),
+    '; ',
+  );
 }

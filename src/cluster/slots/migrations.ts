@@ -1,7 +1,9 @@
 /** Lists the atomic slot migrations that a survey found. Pure. */
 
 import { counted } from '../../core/counted.ts';
+import { say, type Text } from '../../core/text.ts';
 import { listRanges } from '../../protocol/slots/slot-set.ts';
+import { mention } from '../../protocol/text/addresses.ts';
 import { versionFrom } from '../../protocol/text/server-replies.ts';
 import { isStuck, type SlotMigration } from '../../protocol/text/slot-migrations.ts';
 import {
@@ -43,10 +45,10 @@ export function failedMigrationsIn(topology: Topology): SlotMigration[] {
   return [...byId.values()].filter(isStuck);
 }
 
-export function describeFailedMigration(topology: Topology, migration: SlotMigration): string {
+export function describeFailedMigration(topology: Topology, migration: SlotMigration): Text {
   const { slots, sourceId, targetId, message } = migration;
-  const ends = `from ${nameOfId(topology, sourceId)} to ${nameOfId(topology, targetId)}`;
-  return `The atomic migration of slots ${listRanges(slots)} ${ends} has failed and was not cancelled: ${message}.`;
+  const ends = say`from ${mention(nameOfId(topology, sourceId))} to ${mention(nameOfId(topology, targetId))}`;
+  return say`The atomic migration of slots ${listRanges(slots)} ${ends} has failed and was not cancelled: ${message}.`;
 }
 
 /** The running migrations. Both ends report one: prefers the source, which knows the progress. */
@@ -58,13 +60,13 @@ export function eachOnce(reported: readonly MeasuredMigration[]): MeasuredMigrat
 }
 
 /** "Slots 0-99 (100) are migrating from a:1 to b:1: snapshotting, 50 of 200 keys sent." */
-export function describeMigration(topology: Topology, migration: MeasuredMigration): string {
+export function describeMigration(topology: Topology, migration: MeasuredMigration): Text {
   const { slots, sourceId, targetId, state, keys, keysSent, remainingBytes = 0 } = migration;
   const progress = [
     state,
     ...(keys === undefined || keysSent === undefined ? [] : [`${keysSent} of ${counted(keys, 'key')} sent`]),
     ...(remainingBytes === 0 ? [] : [`${remainingBytes} bytes of new writes to send`]),
   ];
-  const ends = `from ${nameOfId(topology, sourceId)} to ${nameOfId(topology, targetId)}`;
-  return `Slots ${listRanges(slots)} (${countSlots(slots)}) are migrating ${ends}: ${progress.join(', ')}.`;
+  const ends = say`from ${mention(nameOfId(topology, sourceId))} to ${mention(nameOfId(topology, targetId))}`;
+  return say`Slots ${listRanges(slots)} (${countSlots(slots)}) are migrating ${ends}: ${progress.join(', ')}.`;
 }

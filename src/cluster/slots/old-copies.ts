@@ -4,12 +4,13 @@
  * deleted some since. Only a journal proves which. Without one, trib uses them only if nothing speaks for old copies. Pure.
  */
 
-import { advice, asAlternative, asState, type Remedy, say, type Text } from '../../core/advice.ts';
+import { advice, asAlternative, asState, type Remedy } from '../../core/advice.ts';
 import { sumOf } from '../../core/collections.ts';
 import { counted } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
+import { say, type Text } from '../../core/text.ts';
 import { nameSlots, SlotSet } from '../../protocol/slots/slot-set.ts';
-import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
+import { type Address, formatAddress, mention } from '../../protocol/text/addresses.ts';
 import { cutOf } from '../../protocol/text/history.ts';
 import { hasAppendOnlyFile, type InfoFields, infoNumber } from '../../protocol/text/info.ts';
 import { emptyStreamBytes } from '../outages/broken-moves.ts';
@@ -45,10 +46,10 @@ export function slotsOfKeys(hidden: readonly HiddenKeys[]): SlotSet {
 
 /** Leaves the choice to the operator. What the counts make more likely comes first. */
 export function oldCopiesInDoubt(holder: Address, owner: Address, hidden: readonly HiddenKeys[]): TribError {
-  const [from, to] = [formatAddress(holder), formatAddress(owner)];
+  const [from, to] = [mention(holder), formatAddress(owner)];
   const [keys, shared] = [sumOf(hidden, (one) => one.keys), sumOf(hidden, (one) => one.shared)];
   const gather = advice`trib fix ${to} --search-multiple-owners`;
-  const remove = say`To delete them, and keep those that ${to} lacks in a file: ${advice`trib fix ${to} --delete-old-copies`}`;
+  const remove = say`To delete them, and keep those that ${mention(to)} lacks in a file: ${advice`trib fix ${to} --delete-old-copies`}`;
   // MIGRATE deletes the keys that it has sent, so an unfinished move leaves few on both masters.
   const ways: (Text | Remedy)[] =
     2 * shared > keys && !hidden.every(({ mayHaveArrived }) => mayHaveArrived)
@@ -58,11 +59,11 @@ export function oldCopiesInDoubt(holder: Address, owner: Address, hidden: readon
             discards: 'the old copies',
           },
           asAlternative(
-            say`This gives them to ${to} instead, and so brings back keys that clients have deleted there: ${gather}`,
+            say`This gives them to ${mention(to)} instead, and so brings back keys that clients have deleted there: ${gather}`,
           ),
         ]
       : [
-          say`If a move of these slots to ${from} was not finished, they are the only copies. To give them to ${to}: ${gather}`,
+          say`If a move of these slots to ${from} was not finished, they are the only copies. To give them to ${mention(to)}: ${gather}`,
           {
             text: say`If these slots have moved away from the shard of ${from}, they are old copies. ${remove}`,
             alternative: true,
@@ -71,7 +72,7 @@ export function oldCopiesInDoubt(holder: Address, owner: Address, hidden: readon
         ];
   return new TribError(
     'unsafe',
-    `${from} has ${counted(keys, 'key')} of ${nameSlots(slotsOfKeys(hidden))}, which ${to} serves. ${to} has ${shared} of them too, and trib cannot tell whether clients have deleted the others.`,
+    say`${from} has ${counted(keys, 'key')} of ${nameSlots(slotsOfKeys(hidden))}, which ${mention(to)} serves. ${mention(to)} has ${shared} of them too, and trib cannot tell whether clients have deleted the others.`,
     {
       reason: 'data-at-risk',
       hint: [asState('trib has left them where they are, and clients do not see them.'), ...ways],

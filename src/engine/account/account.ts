@@ -4,9 +4,10 @@
  */
 
 import type { Context } from '../../context/context.ts';
-import { adviceKey, distinctAdvice, joinText, orWithFlag, say } from '../../core/advice.ts';
+import { adviceKey, distinctAdvice, orWithFlag } from '../../core/advice.ts';
 import { sumOf } from '../../core/collections.ts';
 import { isCausedBy, TribError } from '../../core/errors.ts';
+import { joinText, say, type Text } from '../../core/text.ts';
 import type { TribEvent } from '../../events/events.ts';
 import { warning } from '../../events/events.ts';
 import { laterWritesLost, verdictOn } from '../../losses/words/account.ts';
@@ -157,7 +158,7 @@ function unacceptedDoubts({ doubt, losses, failures }: Losses, { plan }: Facts, 
   return [new TribError('failed', doubt, { hint })];
 }
 
-function withEvictionDoubt(found: Losses, doubt: string | undefined): Losses {
+function withEvictionDoubt(found: Losses, doubt: Text | undefined): Losses {
   if (doubt === undefined) return found;
   return {
     ...found,

@@ -8,6 +8,7 @@ import { addEvictions, evictionsBetween } from '../../cluster/settings/eviction.
 import { memoryOf, reportsEvictions } from '../../cluster/settings/memory.ts';
 import { counted } from '../../core/counted.ts';
 import type { TribError } from '../../core/errors.ts';
+import { joinText, say, type Text } from '../../core/text.ts';
 import type { TribEvent } from '../../events/events.ts';
 import { warning } from '../../events/events.ts';
 import type { Guards } from '../../guards/guards.ts';
@@ -16,6 +17,7 @@ import type { TargetGuard } from '../../guards/target-guard.ts';
 import { mayEvict, whyStore } from '../../preflight/caches.ts';
 import type { Facts, Flow } from '../../preflight/facts.ts';
 import { isWritten, serversOf } from '../../preflight/facts.ts';
+import { mention } from '../../protocol/text/addresses.ts';
 import { isSameRun } from '../../protocol/text/history.ts';
 import type { InfoFields } from '../../protocol/text/info.ts';
 import type { Recount } from './recount.ts';
@@ -52,10 +54,7 @@ export async function findEvictions(
  * Returns a doubt if a cache may have evicted keys from files that record no eviction policy. A cache needs
  * no consent to evict, but these keys may not be cache entries.
  */
-export function doubtAboutEvicted(
-  { plan, flows }: Facts,
-  guards: readonly TargetGuard[],
-): string | undefined {
+export function doubtAboutEvicted({ plan, flows }: Facts, guards: readonly TargetGuard[]): Text | undefined {
   if (plan.options.allowEviction === true) return undefined;
   const names = flows.flatMap(({ target, exposedKeys }) =>
     exposedKeys?.has(undefined) &&
@@ -64,7 +63,7 @@ export function doubtAboutEvicted(
       : [],
   );
   if (names.length === 0) return undefined;
-  return `trib cannot tell whether keys were lost: ${names.join(', ')} may have evicted restored keys, and the files do not say whether those were cache entries.`;
+  return say`trib cannot tell whether keys were lost: ${joinText(names.map(mention), ', ')} may have evicted restored keys, and the files do not say whether those were cache entries.`;
 }
 
 /** The flows whose target may have evicted keys without saying so. */
@@ -93,7 +92,7 @@ export async function warnOfRefusedWrites(flows: readonly Flow[], recount: Recou
     const now = await recount.infoAt(server);
     if (now === undefined) return [];
     const refused = refusalsIn(now) - (isSameRun(server.info, now) ? refusalsIn(server.info) : 0);
-    const message = `${server.name} has refused ${counted(refused, 'write')} with OOM during the move, because it had reached its maxmemory.`;
+    const message = say`${mention(server.name)} has refused ${counted(refused, 'write')} with OOM during the move, because it had reached its maxmemory.`;
     return refused > 0 ? [warning(message)] : [];
   });
   return (await Promise.all(asking)).flat();

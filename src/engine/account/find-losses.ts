@@ -1,9 +1,10 @@
 /** Finds the keys that the targets of an ended plan lack, and collects the verdicts on them. Only reads. */
 
 import { answeringMasters } from '../../cluster/slots/slot-facts.ts';
-import { joinText } from '../../core/advice.ts';
 import { isCausedBy, TribError } from '../../core/errors.ts';
 import { keyLines } from '../../core/key-lines.ts';
+import { rendered } from '../../core/render.ts';
+import { joinText, say, type Text } from '../../core/text.ts';
 import type { Guards } from '../../guards/guards.ts';
 import { KeysEvicted } from '../../guards/stops.ts';
 import type { TargetGuard } from '../../guards/target-guard.ts';
@@ -30,7 +31,7 @@ import type { Journal } from '../../move/journal/journal.ts';
 import { mayEvict } from '../../preflight/caches.ts';
 import { type Facts, type Flow, isWritten } from '../../preflight/facts.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
-import { formatAddress } from '../../protocol/text/addresses.ts';
+import { formatAddress, mention } from '../../protocol/text/addresses.ts';
 import { isSameRun } from '../../protocol/text/history.ts';
 import { areContinuous, callsBetween } from '../../survey/removals.ts';
 import type { Tally } from '../tally.ts';
@@ -122,7 +123,7 @@ async function findOtherLosses(
     return undecided(verdict, missing, ofFailures, ended);
   const messages = [
     ...dropped.map(({ text }) => text),
-    ...(verdict.is === 'lost' ? [`*** ${verdict.why}`] : []),
+    ...(verdict.is === 'lost' ? [say`*** ${verdict.why}`] : []),
   ];
   const names = missing.length === 0 ? [] : ['The sample lacks these keys:', ...keyLines(missing)];
   const [eviction] = probableEvictions(ended);
@@ -137,19 +138,19 @@ async function findOtherLosses(
 
 /** Reports the missing keys as in doubt, or only adds a note if trib was not allowed to check them. */
 function undecided(
-  { is, why }: Extract<MissingKeysVerdict, { readonly why: string }>,
+  { is, why }: Extract<MissingKeysVerdict, { readonly why: Text }>,
   missing: readonly string[],
   ofFailures: Losses,
   ended: Ended,
 ): Losses {
   const losses = suggestsEviction(missing.length) ? probableEvictions(ended) : [];
-  if (is === 'unchecked' && losses.length === 0) return { ...ofFailures, prevented: why };
+  if (is === 'unchecked' && losses.length === 0) return { ...ofFailures, prevented: rendered(why) };
   const examples = missing.length === 0 ? '' : ` Check, for example: ${missing.slice(0, 3).join(', ')}`;
   const unclear = byCounts('unknown', ended.counts.found === null ? 'not-counted' : 'count-differs', 0);
   return {
     losses,
     missing: [],
-    doubt: ofFailures.doubt ?? `${why}${examples}`,
+    doubt: ofFailures.doubt ?? say`${why}${examples}`,
     failures: ofFailures.failures ?? unclear,
   };
 }
@@ -160,7 +161,7 @@ function probableEvictions({ flows, facts }: Ended): TribError[] {
     (flow) => !isMove(flow) && !mayEvict(facts, flow.target.id),
   );
   if (suspect.length === 0) return [];
-  const names = [...new Set(suspect.map(({ target }) => target.name))].join(', ');
+  const names = joinText([...Array.from(new Set(suspect.map(({ target }) => target.name)), mention)], ', ');
   return [mayHaveEvicted(names)];
 }
 
@@ -174,10 +175,13 @@ async function lossesOfFailures(
   const batches = failures.flatMap((failure) => failure.batches);
   const missing =
     batches.length === 0 ? [] : await findMissing(batches, await recount.topology(), recount.pool);
-  const failed = failures.map(({ name }) => name).join(', ');
+  const failed = joinText(
+    failures.map(({ name }) => mention(name)),
+    ', ',
+  );
   const unnamed = counts.shortfall - evicted - missing.length;
   const losses: TribError[] = [];
-  const lost = (...lines: string[]): number =>
+  const lost = (...lines: Text[]): number =>
     losses.push(new TribError('failed', joinText(lines), { hint: remedyForLoss(flows.some(isMove)) }));
   if (missing.length > 0) lost(...missingInFlight(missing, failed));
   if (unnamed > 0 && batches.some(({ keys }) => keys === undefined)) lost(missingUnnamed(unnamed, failed));

@@ -5,6 +5,7 @@ import type { ClientPool } from '../../client/pool.ts';
 import { nodeById, type Topology } from '../../cluster/model/topology.ts';
 import type { Clock } from '../../core/clock.ts';
 import { poll } from '../../core/poll.ts';
+import type { Text } from '../../core/text.ts';
 import type { TargetGuard } from '../../guards/target-guard.ts';
 import type { KeyBatch } from '../../losses/judge/unconfirmed.ts';
 import { unconfirmedAtFailure, unconfirmedAtStop } from '../../losses/words/losses.ts';
@@ -39,14 +40,14 @@ export async function findMissing(
 }
 
 /** The warning for batches whose keys all exist: a client may have created a lost key again, without its old contents. */
-export function doubtAbout(batches: readonly KeyBatch[], failed: string): string | undefined {
+export function doubtAbout(batches: readonly KeyBatch[], failed: Text): Text | undefined {
   const names = namesIn(batches);
   if (names.length === 0) return undefined;
   return unconfirmedAtFailure(names, failed);
 }
 
 /** The warning for keys that a stopped move leaves on a master alone. Nothing looks for them if it fails afterwards. */
-export async function doubtAfterStop(guard: TargetGuard, clock: Clock): Promise<string | undefined> {
+export async function doubtAfterStop(guard: TargetGuard, clock: Clock): Promise<Text | undefined> {
   if (!guard.hadReplica) return undefined;
   const unconfirmed = async (): Promise<string[]> => {
     await guard.check().catch(ifFailed(undefined));

@@ -4,10 +4,11 @@ import { ifFailed } from '../../client/command.ts';
 import type { ClientPool } from '../../client/pool.ts';
 import { nodeById, type Topology } from '../../cluster/model/topology.ts';
 import type { Learned } from '../../context/learned.ts';
-import { advice, say } from '../../core/advice.ts';
+import { advice } from '../../core/advice.ts';
 import { filterAsync, sumOf } from '../../core/collections.ts';
 import { counted } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
+import { say } from '../../core/text.ts';
 import { unavoidable } from '../../core/unavoidable.ts';
 import { doubtWarning, restartNote, type TribEvent, warning } from '../../events/events.ts';
 import type { LossReport } from '../../losses/evidence/records.ts';
@@ -21,6 +22,7 @@ import type { Plan } from '../../plan/plan.ts';
 import { distinctNodes, idsOf, nameOfRef, refTo } from '../../plan/steps/step-kind.ts';
 import type { Flow } from '../../preflight/facts.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
+import { mention } from '../../protocol/text/addresses.ts';
 import { hasRestarted, isSameRun, runIdOf } from '../../protocol/text/history.ts';
 import { infoKeyCount } from '../../protocol/text/info.ts';
 import { fetchOwnNode } from '../../survey/cluster-nodes.ts';
@@ -63,7 +65,7 @@ export async function warnOfRestartedSources(flows: readonly Flow[], recount: Re
     const keys = sumOf(await counting.catch(ifFailed([])));
     const message = unavoidable(
       'returning-keys',
-      say`${source.name} has restarted with old copies of ${counted(keys, 'moved key')}, which clients do not see. See ${advice`trib check ${source.name}`}.`,
+      say`${mention(source.name)} has restarted with old copies of ${counted(keys, 'moved key')}, which clients do not see. See ${advice`trib check ${source.name}`}.`,
     );
     return keys === 0 ? [] : [warning(message)];
   };
@@ -144,8 +146,11 @@ export function* refuseEmptiedTargets(after: Topology, learned: Learned): Genera
     if (!hasRestarted(before, node.view) || node.view.keyCount >= before.keys) continue;
     const name = nameOfRef(refTo(node));
     const keys = `It has ${counted(node.view.keyCount, 'key')}, and had ${before.keys}.`;
-    yield doubtWarning('emptied-target', `${name} has restarted since its keys were counted. ${keys}`);
-    throw new TribError('failed', `The steps are done, but ${name} may have lost keys.`, {
+    yield doubtWarning(
+      'emptied-target',
+      say`${mention(name)} has restarted since its keys were counted. ${keys}`,
+    );
+    throw new TribError('failed', say`The steps are done, but ${mention(name)} may have lost keys.`, {
       reason: 'keys-in-doubt',
       hint: say`Its replicas or a backup may have them. See ${advice`trib check ${name}`}.`,
     });

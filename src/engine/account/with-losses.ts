@@ -1,7 +1,8 @@
 /** Joins the error that has stopped a plan with the losses and doubts of its account. Pure. */
 
-import { adviceKey, joinText, type Remedy } from '../../core/advice.ts';
+import { adviceKey, type Remedy } from '../../core/advice.ts';
 import { isCausedBy, TribError } from '../../core/errors.ts';
+import { joinText } from '../../core/text.ts';
 import { KeysDropped, KeysEvicted } from '../../guards/stops.ts';
 import { KeysDiffer } from '../../transfer/keys-differ.ts';
 

@@ -3,23 +3,19 @@
  * replace its own master again. One that has come from another shard may lack the data, and stays barred.
  */
 
-import {
-  type ClusterNode,
-  nameOfNode,
-  replicasOf,
-  slotHolders,
-  type Topology,
-} from '../../cluster/model/topology.ts';
+import { type ClusterNode, replicasOf, slotHolders, type Topology } from '../../cluster/model/topology.ts';
 import { hasSynced } from '../../cluster/outages/copies.ts';
 import { answerOrFailover, type Context, joinLimits } from '../../context/context.ts';
 import type { Watch } from '../../context/observer.ts';
 import { type Attempt, poll } from '../../core/poll.ts';
+import { say } from '../../core/text.ts';
 import { awaitingElection } from '../../plan/follow-failovers.ts';
 import { operationTraits } from '../../plan/operation-traits.ts';
 import type { Plan, Step } from '../../plan/plan.ts';
 import { isOfOtherShard } from '../../plan/shards.ts';
 import { stepsOf } from '../../plan/steps/kinds.ts';
 import { distinctNodes, type NodeRef, refTo } from '../../plan/steps/step-kind.ts';
+import { mention } from '../../protocol/text/addresses.ts';
 import type { NodeLine } from '../../protocol/text/nodes.ts';
 import { ownLineOf } from '../../protocol/text/nodes.ts';
 import { noFailover, setBack } from '../../steps/temporary-settings.ts';
@@ -49,7 +45,7 @@ export async function surveyAfterElections(
       (replica) => !isOfOtherShard(replica, master.id, plan) && held.delete(replica.id),
     );
     if (context.options.dryRun !== true) await setBack(candidates, noFailover, 'no', context);
-    const example = `${nameOfNode(master)} does not answer, and no replica has been promoted yet`;
+    const example = say`${mention(master)} does not answer, and no replica has been promoted yet`;
     context.emit({
       type: 'waiting',
       missing: failed.length,

@@ -13,9 +13,10 @@ import { AddedSteps } from '../../context/added-steps.ts';
 import type { Failovers, StepContext } from '../../context/context.ts';
 import type { Learned } from '../../context/learned.ts';
 import type { Observer, Watch } from '../../context/observer.ts';
-import { advice, say } from '../../core/advice.ts';
+import { advice } from '../../core/advice.ts';
 import { within } from '../../core/clock.ts';
 import { poll } from '../../core/poll.ts';
+import { say } from '../../core/text.ts';
 import { type TribEvent, warning } from '../../events/events.ts';
 import type { MoveContext } from '../../move/context.ts';
 import { reunionSteps, splitShardsOf } from '../../move/recovery/plan-shards.ts';
@@ -23,11 +24,12 @@ import { Promotions } from '../../move/recovery/promotions.ts';
 import { reviewElections } from '../../move/recovery/review.ts';
 import { followInPlan, type Succession, successionsIn } from '../../plan/follow-failovers.ts';
 import { operationTraits } from '../../plan/operation-traits.ts';
-import { type NodeRef, nameOfRef, type Plan, type Shard, type Step } from '../../plan/plan.ts';
+import type { NodeRef, Plan, Shard, Step } from '../../plan/plan.ts';
 import { nodesOfShard, shardsIn } from '../../plan/shards.ts';
 import { followStep, mastersIn, stepsOf } from '../../plan/steps/kinds.ts';
 import { distinctNodes, idsOf, refTo } from '../../plan/steps/step-kind.ts';
 import type { SlotSet } from '../../protocol/slots/slot-set.ts';
+import { mention } from '../../protocol/text/addresses.ts';
 import type { NodeLine } from '../../protocol/text/nodes.ts';
 import { isMaster, ownLineOf } from '../../protocol/text/nodes.ts';
 import { presenceOf } from '../../survey/presence.ts';
@@ -114,11 +116,11 @@ export class MasterTracker implements Failovers {
       formers.map((node) => within(clock, answerTimeoutMs, presenceOf(node, { pool: this.#pool }))),
     );
     for (const [at, node] of formers.entries()) {
-      const name = nameOfRef(node);
+      const name = mention(node);
       if (presences[at] === 'gone')
         emit(
           warning(
-            `The former master ${name} refuses connections. Unless somebody has stopped it, look for a crash in its log.`,
+            say`The former master ${name} refuses connections. Unless somebody has stopped it, look for a crash in its log.`,
           ),
         );
       const ending = presences[at] === 'there' ? undefined : this.#howItReturns(node);
@@ -308,7 +310,7 @@ function nonTargetsOf(plan: Plan): NodeRef[] {
  */
 export function successionNote({ former, master }: Succession, isFollowed = true): TribEvent {
   const sequel = isFollowed ? ', which takes its place in the plan' : ' after the earlier run had begun';
-  const message = `${nameOfRef(former)} failed over to ${nameOfRef(master)}${sequel}.`;
+  const message = say`${mention(former)} failed over to ${mention(master)}${sequel}.`;
   return {
     type: 'note',
     severity: 'note',

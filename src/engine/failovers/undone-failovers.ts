@@ -5,8 +5,10 @@
 
 import { nodeById, type Topology } from '../../cluster/model/topology.ts';
 import { TribError } from '../../core/errors.ts';
+import { say } from '../../core/text.ts';
 import type { Succession } from '../../plan/follow-failovers.ts';
-import { type NodeRef, nameOfRef } from '../../plan/plan.ts';
+import type { NodeRef } from '../../plan/plan.ts';
+import { mention } from '../../protocol/text/addresses.ts';
 import { isSameRun } from '../../protocol/text/history.ts';
 
 export class FailoverUndone extends TribError {
@@ -15,7 +17,7 @@ export class FailoverUndone extends TribError {
   constructor(successor: NodeRef, winner: NodeRef) {
     super(
       'failed',
-      `${nameOfRef(successor)} had replaced ${nameOfRef(winner)}, but has followed it again. The writes that it had accepted meanwhile may be lost.`,
+      say`${mention(successor)} had replaced ${mention(winner)}, but has followed it again. The writes that it had accepted meanwhile may be lost.`,
       { reason: 'keys-in-doubt', hint: 'Its log shows from when to when it was the master.' },
     );
     this.winner = winner;

@@ -1,21 +1,20 @@
 /** Collects from the events of a run what its ending says about the data and the nodes. */
 
 import type { Finding } from '../../cluster/findings/finding.ts';
-import type { Text } from '../../core/advice.ts';
-import type { DataState } from '../../core/data-state.ts';
+import { say, type Text } from '../../core/text.ts';
 import type { TribEvent } from '../../events/events.ts';
 import type { DataFacts } from '../../losses/words/data-state.ts';
-import { judgeData } from '../../losses/words/data-state.ts';
+import { type JudgedData, judgeData } from '../../losses/words/data-state.ts';
 import type { Plan } from '../../plan/plan.ts';
 import type { Account, Doubt } from '../../plan/reports.ts';
 import type { Step } from '../../plan/steps/kinds.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
-import { formatAddress } from '../../protocol/text/addresses.ts';
+import { formatAddress, mention } from '../../protocol/text/addresses.ts';
 import { addAccounts } from './accounts.ts';
 
 export class Observed {
-  /** "A failed over to B." */
-  readonly failovers = new Set<string>();
+  /** "A failed over to B." The same failover can be there twice. */
+  readonly failovers: Text[] = [];
   /** The masters that have failed or restarted. */
   readonly troubled = new Set<string>();
   /** Those of warnings. */
@@ -83,7 +82,7 @@ export class Observed {
     plan: Plan | undefined,
     earlierMove: DataFacts['earlierMove'],
     problems: readonly Finding[] = [],
-  ): DataState {
+  ): JudgedData {
     return judgeData({
       plan,
       earlierMove,
@@ -117,7 +116,7 @@ export class Observed {
     if (failover === undefined) return;
     const former = formatAddress(failover.former);
     this.troubled.add(former);
-    this.failovers.add(`${former} failed over to ${formatAddress(failover.master)}.`);
+    this.failovers.push(say`${mention(former)} failed over to ${mention(failover.master)}.`);
   }
 }
 

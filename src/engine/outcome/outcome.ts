@@ -6,8 +6,9 @@
 import type { Finding } from '../../cluster/findings/finding.ts';
 import type { DataState } from '../../core/data-state.ts';
 import type { RunEnd } from '../../core/errors.ts';
+import { rendered } from '../../core/render.ts';
 import type { TribEvent } from '../../events/events.ts';
-import type { DataFacts } from '../../losses/words/data-state.ts';
+import type { DataFacts, JudgedData } from '../../losses/words/data-state.ts';
 import { operationTraits } from '../../plan/operation-traits.ts';
 import { Effects } from './effects.ts';
 import { Observed } from './observed.ts';
@@ -42,6 +43,11 @@ export class RunOutcome {
   }
 
   get data(): DataState {
+    const { judged } = this;
+    return { ...judged, summary: rendered(judged.summary) };
+  }
+
+  get judged(): JudgedData {
     const known = this.#circumstances;
     const problems = this.#isOk ? [] : known?.problems;
     return this.observed.dataState(this.#effects.plan, known?.earlierMove(this.#isOk), problems);

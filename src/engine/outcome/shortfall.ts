@@ -1,8 +1,9 @@
 /** Says why a change that has come to its end is not `ok`, for the command line and the library. Pure. */
 
-import { advice, commandsIn, type Hint, type Remedy, say, type Text } from '../../core/advice.ts';
+import { advice, type Hint, type Remedy } from '../../core/advice.ts';
 import { counted } from '../../core/counted.ts';
 import type { Reason } from '../../core/reasons.ts';
+import { commandsIn, say, type Text } from '../../core/text.ts';
 import type { Observed } from './observed.ts';
 
 /** Nodes have refused a change, or problems are left. The lines above have the details. */
@@ -18,7 +19,7 @@ export function wordsOfShortfall(
   const errors = findings.filter(({ severity, causedBy }) => severity === 'error' && causedBy === undefined);
   const advised = warnings.findLast((text) => commandsIn(text).length > 0);
   return {
-    message: `Problems are left.${errors[0] === undefined ? '' : ` ${errors[0].message}`}`,
+    message: say`Problems are left.${errors[0] === undefined ? '' : say` ${errors[0].message}`}`,
     hint: advised ?? (errors[0]?.remedies?.length ? errors[0].remedies : [seeCluster(seeds)]),
   };
 }

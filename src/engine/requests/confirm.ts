@@ -4,9 +4,10 @@ import { ifFailed } from '../../client/command.ts';
 import { nodeById, type Topology } from '../../cluster/model/topology.ts';
 import { seedsOf } from '../../cluster/remedies/remedy.ts';
 import type { Context } from '../../context/context.ts';
-import { advice, distinctAdvice, joinText, say } from '../../core/advice.ts';
+import { advice, distinctAdvice } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
 import { growing, poll } from '../../core/poll.ts';
+import { say, withDetails } from '../../core/text.ts';
 import type { TribEvent } from '../../events/events.ts';
 import { withNewIds } from '../../plan/after-wipe.ts';
 import type { EndedRun, ResolvedRequest, Unmet } from '../../plan/requests/request.ts';
@@ -64,8 +65,8 @@ export async function* confirmRequest(
   if (after !== known) yield* refuseEmptiedTargets(after, learned);
   const unmet = unmetIn(after);
   if (unmet.length === 0) return after;
-  const lines = ['The steps are done, but the request does not hold:', ...unmet.map(({ what }) => what)];
-  throw new TribError('failed', joinText(lines, '\n  '), {
+  const details = unmet.map(({ what }) => what);
+  throw new TribError('failed', withDetails('The steps are done, but the request does not hold:', details), {
     reason: 'request-unmet',
     hint: distinctAdvice(unmet.map(({ how }) => how)),
   });

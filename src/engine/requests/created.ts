@@ -5,14 +5,15 @@ import { findProblems, hasErrors } from '../../cluster/findings/health.ts';
 import { lineIn, replicasOf, slotHolders, type Topology } from '../../cluster/model/topology.ts';
 import { seedsOf } from '../../cluster/remedies/remedy.ts';
 import { type Context, joinLimits, stillWaiting } from '../../context/context.ts';
-import { advice, say } from '../../core/advice.ts';
+import { advice } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
 import { poll } from '../../core/poll.ts';
+import { joinText, say, type Text } from '../../core/text.ts';
 import type { Finished } from '../../events/events.ts';
 import { type TribEvent, warning } from '../../events/events.ts';
 import { nodesInPlan } from '../../plan/assess.ts';
 import type { Plan } from '../../plan/plan.ts';
-import { formatAddress } from '../../protocol/text/addresses.ts';
+import { formatAddress, mention } from '../../protocol/text/addresses.ts';
 import { failureAt } from '../../survey/announced-address.ts';
 import { askReplicaQuota } from '../../survey/ask-settings.ts';
 import { surveySettled } from '../settle.ts';
@@ -35,7 +36,7 @@ export async function* checkCreated(
   const unreachable = await unreachableAnnounced(context, made);
   if (unreachable.length > 0)
     yield warning(
-      `Clients on this machine cannot reach the addresses that the nodes announce: ${unreachable.join(', ')}. To make them reachable, set cluster-announce-ip and cluster-announce-port.`,
+      say`Clients on this machine cannot reach the addresses that the nodes announce: ${joinText(unreachable.map(mention), ', ')}. To make them reachable, set cluster-announce-ip and cluster-announce-port.`,
     );
   if (hasErrors(findings)) return { ...finished, ok: false };
   yield* confirmRequest({ plan, before: made, after: made }, context);
@@ -61,9 +62,9 @@ async function untilWritable(made: Topology, context: Context): Promise<void> {
   await poll(() => lackingReplicas(context.pool, made), {
     ...joinLimits(context),
     until: (reasons) => reasons.length === 0,
-    onWait: (reasons) => stillWaiting(context, reasons[0] as string, reasons.length),
-    giveUp: ([example]) =>
-      new TribError('timeout', `The cluster was created, but ${example}.`, {
+    onWait: (reasons) => stillWaiting(context, reasons[0] as Text, reasons.length),
+    giveUp: ([example = '']) =>
+      new TribError('timeout', say`The cluster was created, but ${example}.`, {
         hint: say`See: ${advice`trib check ${seedsOf(made)}`}`,
       }),
   });
@@ -72,14 +73,14 @@ async function untilWritable(made: Topology, context: Context): Promise<void> {
 /**
  * A sentence without a full stop for each master that refuses writes until more of its replicas are in sync.
  */
-export async function lackingReplicas(pool: ClientPool, topology: Topology): Promise<string[]> {
+export async function lackingReplicas(pool: ClientPool, topology: Topology): Promise<Text[]> {
   const reasons = slotHolders(topology).map(async (node) => {
     const { id, address, view } = node;
     const replicas = replicasOf(topology, id).length;
     if (view === undefined || replicas === 0) return [];
     const { good, wanted } = await askReplicaQuota(pool.at(node));
     return good < Math.min(replicas, wanted)
-      ? [`${formatAddress(address)} refuses writes until its replicas are in sync`]
+      ? [say`${mention(address)} refuses writes until its replicas are in sync`]
       : [];
   });
   return (await Promise.all(reasons)).flat();

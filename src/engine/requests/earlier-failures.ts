@@ -9,8 +9,9 @@ import { hasDemoted } from '../../cluster/outages/broken-moves.ts';
 import { saveRemedy } from '../../cluster/remedies/for-findings.ts';
 import { seedsOf } from '../../cluster/remedies/remedy.ts';
 import { type Context, withOptions } from '../../context/context.ts';
-import { advice, describeRemedy, joinText, say } from '../../core/advice.ts';
+import { advice, describeRemedy } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
+import { joinText, say } from '../../core/text.ts';
 import type { Finished, TribEvent } from '../../events/events.ts';
 import { note } from '../../events/events.ts';
 import type { LeftJournal } from '../../move/journal/folder.ts';
@@ -22,6 +23,7 @@ import type { Plan, Step } from '../../plan/plan.ts';
 import { type NodeRef, plainPlan } from '../../plan/plan.ts';
 import { kindOf, stepsOf } from '../../plan/steps/kinds.ts';
 import { nameSlots, SlotSet } from '../../protocol/slots/slot-set.ts';
+import { mention } from '../../protocol/text/addresses.ts';
 import { surveyNow } from '../../survey/survey.ts';
 import { successionNote } from '../failovers/master-tracker.ts';
 import { SeenFailovers } from '../failovers/undone-failovers.ts';
@@ -95,7 +97,7 @@ function refuseWhileTargetIsCutOff(plan: Plan, topology: Topology): void {
     if (successor === undefined) continue;
     throw new TribError(
       'unsafe',
-      `${nameOfNode(target)} is cut off from the cluster, and was replaced by ${nameOfNode(successor)}. It may have the only copy of moved keys, and deletes them when it rejoins.`,
+      say`${mention(target)} is cut off from the cluster, and was replaced by ${mention(successor)}. It may have the only copy of moved keys, and deletes them when it rejoins.`,
       {
         reason: 'data-at-risk',
         unchanged: true,
@@ -154,7 +156,7 @@ export async function refuseReopened(plan: Plan, topology: Topology, context: Co
   if (slots.length === 0) return;
   throw new TribError(
     'failed',
-    `A source has restarted with old keys of ${nameSlots(new SlotSet(slots))}, which are open again.`,
+    say`A source has restarted with old keys of ${nameSlots(new SlotSet(slots))}, which are open again.`,
     {
       hint: say`Run this, and then resume again: ${advice`trib fix ${seedsOf(topology)}`}`,
     },

@@ -2,20 +2,15 @@
 
 import { ifFailed } from '../../client/command.ts';
 import { isUp } from '../../cluster/model/node-state.ts';
-import {
-  type ClusterNode,
-  nameOfNode,
-  nodeById,
-  type Topology,
-  viewsOf,
-} from '../../cluster/model/topology.ts';
+import { type ClusterNode, nodeById, type Topology, viewsOf } from '../../cluster/model/topology.ts';
 import { withZones } from '../../cluster/model/zones.ts';
 import { seedsOf } from '../../cluster/remedies/remedy.ts';
 import type { Context } from '../../context/context.ts';
 import type { OperationOptions, ZonedOptions } from '../../context/options.ts';
-import { advice, say } from '../../core/advice.ts';
+import { advice } from '../../core/advice.ts';
 import { counted } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
+import { say } from '../../core/text.ts';
 import type { Finished, TribEvent } from '../../events/events.ts';
 import type { EarlierWork } from '../../plan/earlier/carry-over.ts';
 import {
@@ -33,6 +28,7 @@ import { countMovedSlots } from '../../plan/slots-of-plan.ts';
 import { stepsOf } from '../../plan/steps/kinds.ts';
 import { isRecoveryStep } from '../../plan/steps/recovery.ts';
 import { refTo } from '../../plan/steps/step-kind.ts';
+import { mention } from '../../protocol/text/addresses.ts';
 import { findNodeAt } from '../../survey/ask-node.ts';
 import type { SeenFailovers } from '../failovers/undone-failovers.ts';
 import { surveySettled } from '../settle.ts';
@@ -117,7 +113,7 @@ export function refuseReplacedSource(node: ClusterNode, start: Start): void {
     promotedReplica.slotCount === 0
   )
     return;
-  const message = `${nameOfNode(promotedReplica)} has replaced ${nameOfNode(node)} since the earlier run, and still has ${counted(promotedReplica.slotCount, 'slot')}.`;
+  const message = say`${mention(promotedReplica)} has replaced ${mention(node)} since the earlier run, and still has ${counted(promotedReplica.slotCount, 'slot')}.`;
   throw new TribError('unsafe', message, {
     reason: 'plan-outdated',
     unchanged: true,

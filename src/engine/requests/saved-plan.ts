@@ -3,13 +3,14 @@
 import { ifFailed } from '../../client/command.ts';
 import type { ClientPool } from '../../client/pool.ts';
 import { mergeViews } from '../../cluster/model/merge.ts';
-import { mastersOf, nameOfNode, nodeById, type Topology, viewsOf } from '../../cluster/model/topology.ts';
+import { mastersOf, nodeById, type Topology, viewsOf } from '../../cluster/model/topology.ts';
 import { seedsOf } from '../../cluster/remedies/remedy.ts';
 import { openSlotsOf } from '../../cluster/slots/replica-slots.ts';
 import { type Context, joinLimits, stillWaiting, withOptions } from '../../context/context.ts';
-import { advice, hintText, joinText, remediesOf, say } from '../../core/advice.ts';
-import { messageOf, TribError } from '../../core/errors.ts';
+import { advice, hintText, remediesOf } from '../../core/advice.ts';
+import { TribError, textOfError } from '../../core/errors.ts';
 import { poll } from '../../core/poll.ts';
+import { say, withDetails } from '../../core/text.ts';
 import { type Finished, type TribEvent, warning } from '../../events/events.ts';
 import type { LeftJournal } from '../../move/journal/folder.ts';
 import { isOfPlan, slotsOf } from '../../move/journal/left.ts';
@@ -27,7 +28,7 @@ import { countMovedSlots, slotsOfPlan } from '../../plan/slots-of-plan.ts';
 import { stepsOf } from '../../plan/steps/kinds.ts';
 import { idsOf } from '../../plan/steps/step-kind.ts';
 import { nameSlots, SlotSet } from '../../protocol/slots/slot-set.ts';
-import type { Address } from '../../protocol/text/addresses.ts';
+import { type Address, mention } from '../../protocol/text/addresses.ts';
 import { findNodeAt, unlessFailed } from '../../survey/ask-node.ts';
 import { surveyNow } from '../../survey/survey.ts';
 import { surveyAfterElections } from '../failovers/elections.ts';
@@ -93,7 +94,7 @@ async function* runRest(
   const { plan, actual } = earlier;
   if (whyStale(plan, actual).length > 0) return yield* repairBesideStale(earlier, left, context);
   for (const gap of whatIsLeftOut(plan, actual))
-    yield warning(`${gap} To complete the change afterwards, repeat the command that made the plan.`);
+    yield warning(say`${gap} To complete the change afterwards, repeat the command that made the plan.`);
   const finished = yield* runAfterEarlier(withoutDoneMoves(plan, actual), earlier, context, { left });
   return finished.outcome === 'done' ? yield* checkWhole(plan, finished, actual, left, context) : finished;
 }
@@ -110,15 +111,11 @@ async function* repairBesideStale(
   const { plan, actual: topology } = earlier;
   const { steps: recovery, hasOldCopies } = await recoveryOf(left, plan, topology, context);
   const reasons = whyStale(plan, topology);
-  const stale = new TribError(
-    'unsafe',
-    say`The plan no longer fits the cluster:\n  ${joinText(reasons, '\n  ')}`,
-    {
-      reason: 'plan-outdated',
-      unchanged: recovery.length === 0,
-      hint: [...(recovery.length > 0 ? [onlyRepaired] : []), ...remediesOf(remedyFor(plan, topology))],
-    },
-  );
+  const stale = new TribError('unsafe', withDetails('The plan no longer fits the cluster:', reasons), {
+    reason: 'plan-outdated',
+    unchanged: recovery.length === 0,
+    hint: [...(recovery.length > 0 ? [onlyRepaired] : []), ...remediesOf(remedyFor(plan, topology))],
+  });
   // The keys of the journal do not depend on the rest of the plan.
   if (left.length > 0) {
     const repair = plainPlan('fix', topology.seed, recovery, plan.options);
@@ -187,7 +184,7 @@ async function refuseLeftOpen(
   if (open.size === 0) return;
   throw new TribError(
     'failed',
-    `The move of ${nameSlots(open)} is not finished, and its plan, which trib resume needs, is not saved on this machine.`,
+    say`The move of ${nameSlots(open)} is not finished, and its plan, which trib resume needs, is not saved on this machine.`,
     {
       reason: 'unfinished-run',
       hint: say`If you have saved it with --plan, apply that file. This finishes only the open slots: ${advice`trib fix ${seedsOf(topology)}`}`,
@@ -234,7 +231,7 @@ async function surveyFor(plan: Plan, given: readonly Address[], context: Context
       const master = returning(topology);
       return (
         master &&
-        stillWaiting(context, `${nameOfNode(master)} has returned, but is still reported as failing`)
+        stillWaiting(context, say`${mention(master)} has returned, but is still reported as failing`)
       );
     },
   });
@@ -245,7 +242,7 @@ async function surveyApart(plan: Plan, { pool }: Context): Promise<Topology> {
   const nodes = nodesInPlan(plan);
   const answers = await Promise.all(
     nodes.map(({ address }) =>
-      findNodeAt(pool, address).catch((error: unknown) => ({ address, reason: messageOf(error) })),
+      findNodeAt(pool, address).catch((error: unknown) => ({ address, reason: textOfError(error) })),
     ),
   );
   const views = answers.flatMap((answer) => ('reason' in answer ? [] : [answer]));

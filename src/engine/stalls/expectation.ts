@@ -1,13 +1,15 @@
 /** Knows how a run has left its slots and shards. A command without a reply may have taken effect or not. Pure. */
 
-import { nameOfNode, nodeById, type Topology } from '../../cluster/model/topology.ts';
+import { nodeById, type Topology } from '../../cluster/model/topology.ts';
 import { migrationsIn } from '../../cluster/slots/migrations.ts';
+import { say, type Text } from '../../core/text.ts';
 import type { RequestWatcher } from '../../jobs/lease.ts';
 import { followFailovers } from '../../plan/follow-failovers.ts';
 import type { Plan } from '../../plan/plan.ts';
 import { stepsOf } from '../../plan/steps/kinds.ts';
 import { idsOf } from '../../plan/steps/step-kind.ts';
 import { nameSlots, type SlotRange, SlotSet } from '../../protocol/slots/slot-set.ts';
+import { mention } from '../../protocol/text/addresses.ts';
 
 /** "open": also by an atomic migration. "taken": the target owns it, but the source has not let go. */
 type Stage = 'on source' | 'open' | 'taken' | 'on target' | 'elsewhere';
@@ -49,11 +51,11 @@ export class Expectation {
   };
 
   /** What the run cannot have caused, a sentence each. */
-  changesIn(now: Topology, known: Known): string[] {
+  changesIn(now: Topology, known: Known): Text[] {
     const roles = this.#changedRoles(now, known);
     if (roles.length > 0) return roles;
     const slots = this.#changedSlots(now, known);
-    return slots.size === 0 ? [] : [`The owner or state of ${nameSlots(slots)} has changed.`];
+    return slots.size === 0 ? [] : [say`The owner or state of ${nameSlots(slots)} has changed.`];
   }
 
   #changedSlots(now: Topology, { moved, migrations }: Known): SlotSet {
@@ -74,7 +76,7 @@ export class Expectation {
   }
 
   /** In the shards of the moves. The plan itself changes some roles, and so do the servers when a shard has given away its last slot. */
-  #changedRoles(now: Topology, { replacedIds }: Known): string[] {
+  #changedRoles(now: Topology, { replacedIds }: Known): Text[] {
     const { steps } = this.#plan;
     const ends = idsOf(stepsOf(steps, 'move-slots').flatMap(({ source, target }) => [source, target]));
     const planned = idsOf(
@@ -86,7 +88,7 @@ export class Expectation {
       return shard.flatMap((node) => {
         const role = nodeById(now, node.id)?.role ?? node.role;
         const isPlanned = node.id !== id && planned.includes(node.id);
-        return role === node.role || isPlanned ? [] : `${nameOfNode(node)} is a ${role} now.`;
+        return role === node.role || isPlanned ? [] : say`${mention(node)} is a ${role} now.`;
       });
     });
   }

@@ -2,7 +2,7 @@
 
 import * as v from 'valibot';
 import type { Statistics } from '../../cluster/model/topology.ts';
-import type { Text } from '../../core/advice.ts';
+import type { Text } from '../../core/text.ts';
 import { fieldSchemas } from '../../plan/field-schemas.ts';
 import type { NodeRef } from '../../plan/plan.ts';
 import type { FailureReport } from '../../plan/reports.ts';
@@ -10,7 +10,7 @@ import { checks, failureCauses } from '../../plan/reports.ts';
 import type { SlotRange } from '../../protocol/slots/slot-set.ts';
 import type { Reading } from '../../protocol/text/history.ts';
 import type { ServerVersion } from '../../protocol/text/server-replies.ts';
-import { hintSchema, messageSchema } from './stored-advice.ts';
+import { hintSchema, messageSchema, storedText } from './stored-advice.ts';
 
 /** A server process as trib saw it at one moment, for comparison after a failure. */
 export interface ServerStats extends NodeRef, Reading {
@@ -164,6 +164,11 @@ export type JournalRecord =
 export function readingSchema() {
   const { text, count } = fieldSchemas();
   return v.object({ runId: text, replicationId: v.optional(text, ''), offset: v.optional(count, 0) });
+}
+
+/** Returns a report as files keep it. */
+export function storedLossReport(report: LossReport): object {
+  return { ...report, message: storedText(report.message), hint: storedText(report.hint) };
 }
 
 export function lossReportSchema(): v.GenericSchema<unknown, LossReport> {

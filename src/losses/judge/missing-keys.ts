@@ -11,6 +11,8 @@
 import { sumOf } from '../../core/collections.ts';
 import { counted } from '../../core/counted.ts';
 import { addShares, chanceOf, type Share } from '../../core/shares.ts';
+import { say, type Text } from '../../core/text.ts';
+import { mention } from '../../protocol/text/addresses.ts';
 import type { Removals } from '../../survey/removals.ts';
 import { lossChance } from './samples.ts';
 
@@ -69,11 +71,11 @@ export interface Observations {
 export type MissingKeysVerdict =
   | { readonly is: 'complete' }
   /** `why`: a sentence. */
-  | { readonly is: 'lost' | 'in doubt'; readonly why: string }
+  | { readonly is: 'lost' | 'in doubt'; readonly why: Text }
   /** The rights of the user or a hosted service have prevented the check. */
-  | { readonly is: 'unchecked'; readonly why: string }
+  | { readonly is: 'unchecked'; readonly why: Text }
   /** In doubt, unless the keys go on vanishing at this rate. */
-  | { readonly is: 'vanishing'; readonly why: string };
+  | { readonly is: 'vanishing'; readonly why: Text };
 
 /**
  * Judges the keys without an expiry beside evictions that cannot have removed them. `observed` has only such
@@ -92,7 +94,7 @@ export function judgeLastingKeys(observed: Observations, mayHaveGotExpiry: boole
     removals: { ...removals, isBound: removals.isBound && !mayHaveGotExpiry },
   });
   if (verdict.is === 'complete') return verdict;
-  return { ...verdict, why: `${verdict.why} These keys had no expiry, so evictions do not explain that.` };
+  return { ...verdict, why: say`${verdict.why} These keys had no expiry, so evictions do not explain that.` };
 }
 
 export function judgeKeys(observed: Observations): MissingKeysVerdict {
@@ -179,8 +181,8 @@ function unchecked(reason: string): MissingKeysVerdict {
   return { is: 'unchecked', why: `trib could not check that all keys are on their target: ${reason}.` };
 }
 
-function doubt(reason: string): { readonly is: 'in doubt'; readonly why: string } {
-  return { is: 'in doubt', why: `trib cannot tell whether keys were lost: ${reason}.` };
+function doubt(reason: Text): { readonly is: 'in doubt'; readonly why: Text } {
+  return { is: 'in doubt', why: say`trib cannot tell whether keys were lost: ${reason}.` };
 }
 
 function doubtOnArrival(name: string, arrivals: Share, control: Share): MissingKeysVerdict {
@@ -189,7 +191,7 @@ function doubtOnArrival(name: string, arrivals: Share, control: Share): MissingK
       ? ''
       : `, and ${control.missing} of ${control.asked} vanished in as much time afterwards`;
   return doubt(
-    `${arrivals.missing} of ${arrivals.asked} sampled keys were not on ${name} right after their arrival${afterwards}`,
+    say`${arrivals.missing} of ${arrivals.asked} sampled keys were not on ${mention(name)} right after their arrival${afterwards}`,
   );
 }
 

@@ -1,6 +1,6 @@
 /** Defines a verdict: what one failure has cost, as data. words.ts makes sentences of it. */
 
-import type { Text } from '../../core/advice.ts';
+import type { Text } from '../../core/text.ts';
 import type { FailureReport } from '../../plan/reports.ts';
 import type { NodeRef } from '../../plan/steps/step-kind.ts';
 import type { SlotRange } from '../../protocol/slots/slot-set.ts';

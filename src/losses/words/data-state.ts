@@ -9,12 +9,14 @@ import { nothingChanged } from '../../core/advice.ts';
 import { sumOf } from '../../core/collections.ts';
 import { counted } from '../../core/counted.ts';
 import type { DataState } from '../../core/data-state.ts';
+import { joinText, say, sentences, type Text } from '../../core/text.ts';
 import type { Plan } from '../../plan/plan.ts';
 import type { Account, Doubt, FailureReport } from '../../plan/reports.ts';
 import type { Step } from '../../plan/steps/kinds.ts';
 import { kindOf } from '../../plan/steps/kinds.ts';
 import { wipesKeys } from '../../plan/steps/wipe.ts';
 import { nameSlots, SlotSet } from '../../protocol/slots/slot-set.ts';
+import { mention } from '../../protocol/text/addresses.ts';
 import { laterWritesLost } from './account.ts';
 
 export interface DataFacts {
@@ -57,7 +59,10 @@ const doubtTexts: Record<Doubt, string> = {
 const outage = 'The cluster has a problem that can cost keys.';
 const uncounted = 'trib has not counted the keys since its last change.';
 
-export function judgeData(facts: DataFacts): DataState {
+/** A DataState whose summary is not rendered yet. */
+export type JudgedData = Omit<DataState, 'summary'> & { readonly summary: Text };
+
+export function judgeData(facts: DataFacts): JudgedData {
   const { account, revivedSlots, restarted, putBack } = facts;
   const { failures = [], earlierFailures, evicted = 0, evictedOnSource = 0 } = account ?? {};
   const earlier = earlierFailures && ofEarlierRuns(earlierFailures);
@@ -65,13 +70,15 @@ export function judgeData(facts: DataFacts): DataState {
   const doubts = facts.doubts.map((doubt) => doubtTexts[doubt]);
   const caveats = [
     ...(putBack > 0 ? [laterWritesLost(putBack)] : []),
-    ...(revivedSlots.size === 0 ? [] : [`Deleted keys can be back in ${nameSlots(revivedSlots)}.`]),
+    ...(revivedSlots.size === 0 ? [] : [say`Deleted keys can be back in ${nameSlots(revivedSlots)}.`]),
     ...(restarted.length === 0
       ? []
-      : [`trib cannot check the last writes before the restart of ${restarted.join(' and ')}.`]),
+      : [
+          say`trib cannot check the last writes before the restart of ${joinText(restarted.map(mention), ' and ')}.`,
+        ]),
   ];
   const losses = failures.filter(({ is }) => is === 'lost');
-  const stated = (state: DataState['state'], ...parts: (string | undefined)[]): DataState => ({
+  const stated = (state: DataState['state'], ...parts: (Text | undefined)[]): JudgedData => ({
     state,
     summary: sentences(...parts, ...doubts, ...caveats),
     ...(state === 'lost' && { lostKeys: sumOf(losses, ({ keys }) => keys) + evicted + evictedOnSource }),
@@ -89,10 +96,6 @@ export function judgeData(facts: DataFacts): DataState {
   return stated(state, revivedSlots.size === 0 ? 'Safe.' : 'No key lost.', reason);
 }
 
-function sentences(...parts: readonly (string | undefined)[]): string {
-  return parts.filter(Boolean).join(' ');
-}
-
 function ofEarlierRuns(failures: readonly FailureReport[]): string {
   const keys = sumOf(failures, (one) => one.keys);
   if (keys === 0)
@@ -101,7 +104,7 @@ function ofEarlierRuns(failures: readonly FailureReport[]): string {
   return `An earlier run reported ${counted(keys, 'key')} ${kind}. This run has not checked whether you have restored them.`;
 }
 
-function ofFailures(failures: readonly FailureReport[]): string {
+function ofFailures(failures: readonly FailureReport[]): Text {
   const [lost = [], unknown = []] = ['lost', 'unknown'].map((kind) =>
     failures.filter(({ is }) => is === kind),
   );
@@ -130,14 +133,14 @@ function describeEvictions({ evicted, evictedOnSource = 0 }: Account): string | 
   return parts.length === 0 ? undefined : `${parts.join(' and ')}, to stay within maxmemory.`;
 }
 
-type Words = readonly [state: Exclude<DataState['state'], 'lost'>, reason: string];
+type Words = readonly [state: Exclude<DataState['state'], 'lost'>, reason: Text];
 
 function ofAccount(account: Account, facts: DataFacts): Words {
   const { unchecked, unjournaledSlots } = account;
   const { plan, steps, accountedSteps, earlierMove, hasOutage } = facts;
   if (plan?.operation === 'sync') return ['not-moved', afterSync];
   if (unchecked !== undefined)
-    return ['unknown', `trib could not check the keys on ${unchecked.join(' and ')}.`];
+    return ['unknown', say`trib could not check the keys on ${joinText(unchecked.map(mention), ' and ')}.`];
   if (earlierMove !== 'checked' && steps.slice(accountedSteps).some(canCostKeys))
     return ['unknown', uncounted];
   const kinds = new Set(steps.map(({ step }) => step.kind));
@@ -145,9 +148,9 @@ function ofAccount(account: Account, facts: DataFacts): Words {
     kinds.has('take-over') && !kinds.has('move-slots') ? ofTakeOver(account) : ofSentKeys(account, facts);
   if (unjournaledSlots !== undefined) {
     const slots = nameSlots(SlotSet.fromRanges(unjournaledSlots));
-    return ['unknown', `${reason} trib cannot check the keys of ${slots} that had moved before this run.`];
+    return ['unknown', say`${reason} trib cannot check the keys of ${slots} that had moved before this run.`];
   }
-  return hasOutage ? ['unknown', `${reason} ${outage}`] : [state, reason];
+  return hasOutage ? ['unknown', sentences(reason, outage)] : [state, reason];
 }
 
 /** The keys have come by replication, and the failover has waited for all of them. */

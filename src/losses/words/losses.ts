@@ -1,14 +1,16 @@
 /** Words the losses and doubts of an account, as errors and as the fields of its report. Pure. */
 
 import { seedsOf } from '../../cluster/remedies/remedy.ts';
-import { advice, joinText, orWithFlag, say, type Text } from '../../core/advice.ts';
+import { advice, orWithFlag } from '../../core/advice.ts';
 import { sumOf } from '../../core/collections.ts';
 import { counted } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
 import { keyLines } from '../../core/key-lines.ts';
+import { joinText, say, type Text } from '../../core/text.ts';
 import type { Plan } from '../../plan/plan.ts';
 import type { Account, FailureReport } from '../../plan/reports.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
+import { mention } from '../../protocol/text/addresses.ts';
 import type { LossReport } from '../evidence/records.ts';
 
 export function reportOf({ is, cause, slots, keys, checked }: LossReport): FailureReport {
@@ -75,10 +77,10 @@ export function remedyForLoss(hasMoved: boolean): Text {
     : 'Run the command again to copy them.';
 }
 
-export function unverified(failed: string, plan: Plan): TribError {
+export function unverified(failed: Text, plan: Plan): TribError {
   return new TribError(
     'failed',
-    `${failed} no longer answers, so the keys that it received cannot be counted.`,
+    say`${failed} no longer answers, so the keys that it received cannot be counted.`,
     {
       hint: say`See ${advice`trib check ${seedsOf(plan)}`}`,
     },
@@ -87,19 +89,19 @@ export function unverified(failed: string, plan: Plan): TribError {
 
 const unless = 'They are lost, unless clients have deleted them or they have expired';
 
-export function missingInFlight(names: readonly string[], failed: string): string[] {
+export function missingInFlight(names: readonly string[], failed: Text): Text[] {
   return [
-    `*** ${names.length} keys that were in flight when ${failed} failed are missing. ${unless}:`,
+    say`*** ${names.length} keys that were in flight when ${failed} failed are missing. ${unless}:`,
     ...keyLines(names),
   ];
 }
 
-export function missingUnnamed(keys: number, failed: string): string {
-  return `*** ${failed} failed or restarted, and ${keys} keys that it had received are missing. ${unless}.`;
+export function missingUnnamed(keys: number, failed: Text): Text {
+  return say`*** ${failed} failed or restarted, and ${keys} keys that it had received are missing. ${unless}.`;
 }
 
-export function mayHaveEvicted(names: string): TribError {
-  const message = `Copied keys are missing, and ${names} may have evicted them: its INFO does not report evictions.`;
+export function mayHaveEvicted(names: Text): TribError {
+  const message = say`Copied keys are missing, and ${names} may have evicted them: its INFO does not report evictions.`;
   const hint = orWithFlag(
     'Give the target more memory, and run the command again. For a cache, add --allow-eviction.',
     '--allow-eviction',
@@ -107,10 +109,10 @@ export function mayHaveEvicted(names: string): TribError {
   return new TribError('failed', message, { hint });
 }
 
-export function unconfirmedAtFailure(names: readonly string[], failed: string): string {
-  return `trib cannot tell whether keys were lost: no replica had confirmed ${counted(names.length, 'key')} in flight when ${failed} failed. trib found none missing, but a client may have created one anew, without its earlier contents. Check, for example: ${names.slice(0, 3).join(', ')}`;
+export function unconfirmedAtFailure(names: readonly string[], failed: Text): Text {
+  return say`trib cannot tell whether keys were lost: no replica had confirmed ${counted(names.length, 'key')} in flight when ${failed} failed. trib found none missing, but a client may have created one anew, without its earlier contents. Check, for example: ${names.slice(0, 3).join(', ')}`;
 }
 
-export function unconfirmedAtStop(names: readonly string[], master: string): string {
-  return `trib cannot tell whether keys will be lost: no replica of ${master} has confirmed ${counted(names.length, 'key')} of the move. They are lost if it fails over first, as in a partition. Check, for example: ${names.slice(0, 3).join(', ')}`;
+export function unconfirmedAtStop(names: readonly string[], master: string): Text {
+  return say`trib cannot tell whether keys will be lost: no replica of ${mention(master)} has confirmed ${counted(names.length, 'key')} of the move. They are lost if it fails over first, as in a partition. Check, for example: ${names.slice(0, 3).join(', ')}`;
 }

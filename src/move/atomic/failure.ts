@@ -4,21 +4,12 @@
  */
 
 import { memoryOf } from '../../cluster/settings/memory.ts';
-import {
-  advice,
-  type Hint,
-  hintText,
-  orWithFlag,
-  remediesOf,
-  say,
-  sentences,
-  type Text,
-  withFlag,
-} from '../../core/advice.ts';
+import { advice, type Hint, hintText, orWithFlag, remediesOf, withFlag } from '../../core/advice.ts';
 import { listOf } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
-import { formatRanges, type SlotRange } from '../../protocol/slots/slot-set.ts';
-import { formatAddress } from '../../protocol/text/addresses.ts';
+import { type Mention, say, sentences, type Text } from '../../core/text.ts';
+import { type SlotRange, slotList } from '../../protocol/slots/slot-set.ts';
+import { formatAddress, mention } from '../../protocol/text/addresses.ts';
 import { infoNumber } from '../../protocol/text/info.ts';
 import {
   brandedVersion,
@@ -68,30 +59,32 @@ export class AtomicMigrationFailed extends TribError {
 export function migrationFailure(
   ends: Ends,
   slots: readonly SlotRange[],
-  said: string,
+  said: Text,
   known: Partial<Failure> = {},
 ): AtomicMigrationFailed {
-  const [source, target] = [ends.source, ends.target].map(({ address }) => formatAddress(address));
-  const reason = said.trim().replace(/[:.\s]+$/, '');
+  const [source, target] = [mention(ends.source.address), mention(ends.target.address)];
+  // A text with parts is trib's own reason, and not the reply of a server.
+  const reply = typeof said === 'string' ? said : '';
+  const reason = reply.trim().replace(/[:.\s]+$/, '') || said;
   const failure = {
-    code: isAccessDenied(said) ? ('auth' as const) : ('failed' as const),
-    outcome: `The slots stay with ${source}, with all their keys.`,
+    code: isAccessDenied(reply) ? ('auth' as const) : ('failed' as const),
+    outcome: say`The slots stay with ${source}, with all their keys.`,
     advice: '',
     allowsMigrate: true,
   };
   return new AtomicMigrationFailed(
-    `${source} did not migrate slots ${formatRanges(slots, ',')} to ${target}: ${reason}.`,
-    { ...failure, ...judge(said, memoryOf(ends.targetInfo).evicts, source, target), ...known },
+    say`${source} did not migrate slots ${slotList(slots)} to ${target}: ${reason}.`,
+    { ...failure, ...judge(reply, memoryOf(ends.targetInfo).evicts, source, target), ...known },
   );
 }
 
-function judge(said: string, targetEvicts: boolean, source = '', target = ''): Partial<Failure> {
+function judge(said: string, targetEvicts: boolean, source: Mention, target: Mention): Partial<Failure> {
   if (isOutOfMemory(said)) {
-    const remedy = `Increase maxmemory of ${target}, or move fewer slots.`;
+    const remedy = say`Increase maxmemory of ${target}, or move fewer slots.`;
     return targetEvicts
       ? {
           advice: orWithFlag(
-            `${remedy} To let it evict the keys that do not fit, use --engine migrate --allow-eviction.`,
+            say`${remedy} To let it evict the keys that do not fit, use --engine migrate --allow-eviction.`,
             '--engine migrate --allow-eviction',
           ),
           needsEviction: true,
@@ -100,29 +93,29 @@ function judge(said: string, targetEvicts: boolean, source = '', target = ''): P
   }
   if (cannotReachSource(said))
     return {
-      advice: `${target} connects to ${source} as a replica does. With TLS, set tls-replication yes on all nodes. Otherwise check firewalls and cluster-announce-port.`,
+      advice: say`${target} connects to ${source} as a replica does. With TLS, set tls-replication yes on all nodes. Otherwise check firewalls and cluster-announce-port.`,
     };
   if (lacksPermission(said))
     return {
-      advice: `On ${source} and ${target}, grant the user for replication what the server has refused.`,
+      advice: say`On ${source} and ${target}, grant the user for replication what the server has refused.`,
     };
   if (isAccessDenied(said)) {
     const remedy = isWrongPassword(said)
       ? 'Correct them'
       : 'Set primaryauth on all nodes, and primaryuser too unless it is the default user';
     return {
-      advice: `${source} authenticates to ${target} with its primaryuser and primaryauth. ${remedy}.`,
+      advice: say`${source} authenticates to ${target} with its primaryuser and primaryauth. ${remedy}.`,
     };
   }
   if (hasOpenSlots(said))
     return {
       advice: orWithFlag(
-        say`Use --engine migrate, or close the open slots first: ${advice`trib fix ${source}`}`,
+        say`Use --engine migrate, or close the open slots first: ${advice`trib fix ${source.words}`}`,
         '--engine migrate',
       ),
     };
   if (lacksSlots(said))
-    return { outcome: say`${source} does not own them any more. See ${advice`trib check ${source}`}.` };
+    return { outcome: say`${source} does not own them any more. See ${advice`trib check ${source.words}`}.` };
   if (isLateHandOver(said)) return { passesWith: 'stall' };
   return disagreesAboutOwner(said) ? { passesWith: 'gossip' } : {};
 }
@@ -196,11 +189,11 @@ export function explainFailure(
   before: Mishaps,
   after: Mishaps,
 ): AtomicMigrationFailed {
-  const failure = (said: string) =>
+  const failure = (said: Text) =>
     migrationFailure(ends, slots, said, after.busy === before.busy ? {} : { passesWith: 'script' });
   if (!hidesCause(message)) return failure(message === '' ? state : message);
   if (other !== undefined && other.message !== '' && !hidesCause(other.message))
-    return failure(`${formatAddress(ends.target.address)} reports: ${other.message}`);
+    return failure(say`${mention(ends.target.address)} reports: ${other.message}`);
   if (after.overruns === before.overruns) return failure(message);
   return migrationFailure(ends, slots, 'its output buffer for the target exceeded the limit', {
     advice: 'Increase client-output-buffer-limit for replicas, or move slots when clients write less.',

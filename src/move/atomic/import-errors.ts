@@ -4,9 +4,10 @@
  */
 
 import { withFlag } from '../../core/advice.ts';
+import { say } from '../../core/text.ts';
 import { KeysDropped } from '../../guards/stops.ts';
-import { formatRanges, type SlotRange } from '../../protocol/slots/slot-set.ts';
-import { formatAddress } from '../../protocol/text/addresses.ts';
+import { type SlotRange, slotList } from '../../protocol/slots/slot-set.ts';
+import { mention } from '../../protocol/text/addresses.ts';
 import { type InfoFields, infoNumber, parseInfo } from '../../protocol/text/info.ts';
 import { hasBug } from '../../protocol/text/releases.ts';
 import { needsReplicasToWrite, versionOf } from '../../protocol/text/server-replies.ts';
@@ -29,13 +30,13 @@ export class ImportErrors {
   async check(slots: readonly SlotRange[]): Promise<AtomicMigrationFailed | undefined> {
     if (!this.#isAffected) return undefined;
     const info = await this.#ask();
-    const target = formatAddress(this.#ends.target.address);
+    const target = mention(this.#ends.target.address);
     if (this.#refused > 0)
-      return migrationFailure(this.#ends, slots, `${target} refused ${this.#refused} of its writes`, {
-        advice: `See the log of ${target}.`,
+      return migrationFailure(this.#ends, slots, say`${target} refused ${this.#refused} of its writes`, {
+        advice: say`See the log of ${target}.`,
       });
     if (!needsReplicasToWrite(info)) return undefined;
-    const reason = `${target} has min-replicas-to-write, and would drop the keys if it lost a replica`;
+    const reason = say`${target} has min-replicas-to-write, and would drop the keys if it lost a replica`;
     return migrationFailure(this.#ends, slots, reason, {
       code: 'unsafe',
       advice: withFlag('Use --engine migrate.', '--engine migrate'),
@@ -50,7 +51,7 @@ export class ImportErrors {
     const { address } = this.#ends.target;
     throw new KeysDropped(
       address,
-      `${formatAddress(address)} refused ${this.#refused} writes of the atomic migration, and took slots ${formatRanges(slots, ',')} without them.`,
+      say`${mention(address)} refused ${this.#refused} writes of the atomic migration, and took slots ${slotList(slots)} without them.`,
     );
   }
 

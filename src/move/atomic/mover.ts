@@ -8,16 +8,16 @@ import type { NodeClient } from '../../client/node-client.ts';
 import { isWaitedFor } from '../../client/waiting.ts';
 import { clientPortRemedy } from '../../cluster/addresses/paths.ts';
 import { uninterruptible, waitFor } from '../../context/context.ts';
-import { say, withFlag } from '../../core/advice.ts';
+import { withFlag } from '../../core/advice.ts';
 import { within } from '../../core/clock.ts';
 import { roughly } from '../../core/duration.ts';
 import { TribError } from '../../core/errors.ts';
 import { type Attempt, poll } from '../../core/poll.ts';
+import { say, type Text } from '../../core/text.ts';
 import { nameOfEnds, note } from '../../events/events.ts';
 import type { HandOver, MoveAttempt } from '../../losses/evidence/records.ts';
-import { nameOfRef } from '../../plan/steps/step-kind.ts';
-import { formatRanges, type SlotRange, SlotSet } from '../../protocol/slots/slot-set.ts';
-import { formatAddress } from '../../protocol/text/addresses.ts';
+import { type SlotRange, SlotSet, slotList } from '../../protocol/slots/slot-set.ts';
+import { mention } from '../../protocol/text/addresses.ts';
 import { parseInfo } from '../../protocol/text/info.ts';
 import { ownsAll } from '../../protocol/text/nodes.ts';
 import { isPermanentRefusal, mayHaveLostWrites, migrationLists } from '../../protocol/text/server-replies.ts';
@@ -212,7 +212,7 @@ export class AtomicMover {
     const giveUp = ({ state }: SlotMigration) =>
       new TribError(
         'timeout',
-        `${formatAddress(target.address)} is still cleaning up an earlier migration from ${formatAddress(source.address)} (${state}).`,
+        say`${mention(target.address)} is still cleaning up an earlier migration from ${mention(source.address)} (${state}).`,
         { hint: 'Run the command again in a minute.' },
       );
     await waitFor(context, giveUp, async () => {
@@ -239,7 +239,7 @@ export class AtomicMover {
     } catch (cause) {
       throw new TribError(
         'failed',
-        `${formatAddress(this.#starter.address)} replied to ${this.#list.join(' ')} in an unknown format.`,
+        say`${mention(this.#starter.address)} replied to ${this.#list.join(' ')} in an unknown format.`,
         { cause, hint: withFlag('Use --engine migrate.', '--engine migrate') },
       );
     }
@@ -263,7 +263,7 @@ export class AtomicMover {
           type: 'retrying',
           node: this.#starter.address,
           reason: message,
-          waitsFor: `${formatAddress(this.#starter.address)} to retry its atomic migration`,
+          waitsFor: say`${mention(this.#starter.address)} to retry its atomic migration`,
         });
       retryingSinceMs ??= clock.monotonicMs();
       return clock.monotonicMs() - retryingSinceMs > retryingMs;
@@ -341,7 +341,7 @@ export class AtomicMover {
     if (!isSilent || !(await this.#isOwned(slots).catch(ifFailed(false)))) throw error;
     const { source, target } = this.#ends.step;
     throw new EndChanged(
-      `${nameOfRef(source)} has not answered since ${nameOfRef(target)} took slots ${formatRanges(slots, ',')}. It may still be deleting their keys.`,
+      say`${mention(source)} has not answered since ${mention(target)} took slots ${slotList(slots)}. It may still be deleting their keys.`,
     );
   }
 
@@ -406,7 +406,7 @@ export class AtomicMover {
     if (isOwned) await this.#untilOwned(slots);
     await reviewMigrations(this.#context);
     if (!isOwned) return stalledHandOver(this.#ends, slots);
-    return new EndChanged(`${nameOfRef(this.#ends.step.target)} has stalled at the hand-over.`);
+    return new EndChanged(say`${mention(this.#ends.step.target)} has stalled at the hand-over.`);
   }
 
   /** True if the target reports that it owns the slots. */
@@ -418,7 +418,7 @@ export class AtomicMover {
   /** Waits until both nodes report the target as owner of the slots. */
   async #untilOwned(slots: readonly SlotRange[]): Promise<void> {
     const { source, target, step } = this.#ends;
-    const giveUp = (reason: string) => migrationFailure(this.#ends, slots, reason);
+    const giveUp = (reason: Text) => migrationFailure(this.#ends, slots, reason);
     await waitFor(uninterruptible(this.#context), giveUp, async () => {
       const views = await Promise.all([fetchNodes(target), unlessLoading(fetchNodes(source))]);
       const lacks = views.findIndex(
@@ -426,7 +426,7 @@ export class AtomicMover {
       );
       if (lacks < 0) return undefined;
       const { address } = lacks === 0 ? target : source;
-      return `${formatAddress(address)} does not list the target as their owner`;
+      return say`${mention(address)} does not list the target as their owner`;
     });
   }
 }

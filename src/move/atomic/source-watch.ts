@@ -7,7 +7,8 @@
 import { isFailing } from '../../cluster/model/merge.ts';
 import type { Watch } from '../../context/observer.ts';
 import type { TribError } from '../../core/errors.ts';
-import { nameOfRef } from '../../plan/steps/step-kind.ts';
+import { say } from '../../core/text.ts';
+import { mention } from '../../protocol/text/addresses.ts';
 import { hasRestarted } from '../../protocol/text/history.ts';
 import type { NodeLine } from '../../protocol/text/nodes.ts';
 import { hasEndedPause } from '../../protocol/text/server-replies.ts';
@@ -28,7 +29,7 @@ export function failureOfSource(
 ): EndChanged | undefined {
   const line = lines.find(({ id }) => id === step.source.id);
   const hasFailed = line !== undefined && (line.flags.includes('fail') || (isSilent && isFailing(line)));
-  return hasFailed ? new EndChanged(`${nameOfRef(step.source)} has failed.`) : undefined;
+  return hasFailed ? new EndChanged(say`${mention(step.source)} has failed.`) : undefined;
 }
 
 /** Passes each reason to cancel the import to `report`. */
@@ -47,7 +48,7 @@ export function watchSource(
         isSilent = answer === undefined;
         const task = answer?.tasks.find((one) => one.id === id);
         if (hasRestarted(sourceInfo, answer?.info))
-          report(new EndChanged(`${nameOfRef(step.source)} has restarted.`));
+          report(new EndChanged(say`${mention(step.source)} has restarted.`));
         else if (task !== undefined && isStuck(task) && hasEndedPause(task.message))
           report(stalledHandOver(ends, slots));
       },

@@ -7,11 +7,12 @@
 import type { NodeClient } from '../../client/node-client.ts';
 import { isFailing } from '../../cluster/model/merge.ts';
 import { type StepContext, waitFor } from '../../context/context.ts';
-import { advice, say } from '../../core/advice.ts';
+import { advice } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
+import { say } from '../../core/text.ts';
 import { note } from '../../events/events.ts';
-import { formatRanges, SlotSet } from '../../protocol/slots/slot-set.ts';
-import { formatAddress } from '../../protocol/text/addresses.ts';
+import { SlotSet, slotList } from '../../protocol/slots/slot-set.ts';
+import { formatAddress, mention } from '../../protocol/text/addresses.ts';
 import { type InfoFields, parseInfo } from '../../protocol/text/info.ts';
 import { isMaster } from '../../protocol/text/nodes.ts';
 import { migrationLists, versionOf } from '../../protocol/text/server-replies.ts';
@@ -73,7 +74,7 @@ export async function untilIdle({ source, target }: TaskEnds, context: StepConte
   const giveUp = ({ node, task }: { node: string; task: SlotMigration }) =>
     new TribError(
       'timeout',
-      `${node} is still busy with the atomic migration of slots ${formatRanges(task.slots, ',')} (${task.state}).`,
+      say`${node} is still busy with the atomic migration of slots ${slotList(task.slots)} (${task.state}).`,
       {
         hint: isStuck(task)
           ? say`To cancel it, run ${advice`trib fix ${node}`}`
@@ -103,13 +104,13 @@ export async function untilTrimmed(client: NodeClient, context: StepContext): Pr
     keysToTrim(parseInfo(String(await client.callOrFail(['CLUSTER', 'INFO'], { repeatable: true }))));
   let left = await ask();
   if (left === undefined) return;
-  const node = formatAddress(client.address);
-  const message = `Waiting until ${node} has deleted the keys that an earlier migration left there.`;
+  const node = mention(client.address);
+  const message = say`Waiting until ${node} has deleted the keys that an earlier migration left there.`;
   context.emit(note(message));
   const giveUp = (keys: number) =>
     new TribError(
       'timeout',
-      `${node} has stopped deleting the keys of an earlier migration; ${keys} are left.`,
+      say`${node} has stopped deleting the keys of an earlier migration; ${keys} are left.`,
       {
         hint: 'It deletes none while its clients are paused. See its log, then run the command again.',
       },

@@ -16,6 +16,7 @@ import {
   type MasterInventory,
   type MoveAttempt,
   type SlotRecord,
+  storedLossReport,
 } from '../../losses/evidence/records.ts';
 import type { NodeRef } from '../../plan/plan.ts';
 import type { SlotRange } from '../../protocol/slots/slot-set.ts';
@@ -37,7 +38,7 @@ interface Storage {
 export class Journal extends AttemptNotes {
   readonly folder: JournalFolder | undefined;
   readonly #storage: Storage | undefined;
-  #file: RecordFile<JournalRecord> | undefined;
+  #file: RecordFile<object> | undefined;
   /** The path of that file after a failed write. */
   #brokenPath: string | undefined;
   readonly #ownIds = new Set<string>();
@@ -402,7 +403,9 @@ export class Journal extends AttemptNotes {
   #add(record: JournalRecord): void {
     this.apply(record);
     try {
-      this.#file?.append(record);
+      this.#file?.append(
+        record.type === 'damage' ? { ...record, damage: storedLossReport(record.damage) } : record,
+      );
     } catch (error) {
       this.fail(error);
     }

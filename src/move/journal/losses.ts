@@ -1,10 +1,16 @@
 /** Defines a loss or doubt as a run has reported it, so that a retry of its request can say it again. */
 
 import * as v from 'valibot';
-import { type Remedy, remediesOf, type Text } from '../../core/advice.ts';
+import { type Remedy, remediesOf } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
+import type { Text } from '../../core/text.ts';
 import type { LossReport } from '../../losses/evidence/records.ts';
-import { messageSchema, remedySchema } from '../../losses/evidence/stored-advice.ts';
+import {
+  messageSchema,
+  remedySchema,
+  storedRemedy,
+  storedText,
+} from '../../losses/evidence/stored-advice.ts';
 import type { Plan } from '../../plan/plan.ts';
 
 export interface ReportedLoss {
@@ -35,6 +41,11 @@ export function reportedLosses(
 
 export function lossOfReport({ is, message, hint }: LossReport): ReportedLoss {
   return { isLost: is === 'lost', message, parts: remediesOf(hint) };
+}
+
+/** Returns a loss as a saved plan keeps it. */
+export function storedLoss({ isLost, message, parts }: ReportedLoss): object {
+  return { isLost, message: storedText(message), parts: parts.map(storedRemedy) };
 }
 
 export function lossSchema(): v.GenericSchema<unknown, ReportedLoss> {

@@ -3,10 +3,11 @@
 import type { Topology } from '../../cluster/model/topology.ts';
 import { seedsOf } from '../../cluster/remedies/remedy.ts';
 import type { Context } from '../../context/context.ts';
-import { advice, asAlternative, type Remedy, say } from '../../core/advice.ts';
+import { advice, asAlternative, type Remedy } from '../../core/advice.ts';
 import { counted } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
 import { folderOfTrib } from '../../core/home-folders.ts';
+import { say } from '../../core/text.ts';
 import { type TribEvent, warning } from '../../events/events.ts';
 import { operationTraits } from '../../plan/operation-traits.ts';
 import type { Plan } from '../../plan/plan.ts';

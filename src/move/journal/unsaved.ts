@@ -12,6 +12,7 @@ import {
   type LossReport,
   lossReportSchema,
   type MasterInventory,
+  storedLossReport,
 } from '../../losses/evidence/records.ts';
 import { fieldSchemas } from '../../plan/field-schemas.ts';
 import type { SlotRange } from '../../protocol/slots/slot-set.ts';
@@ -65,10 +66,11 @@ export class UnsavedFolder {
     return all.filter((one) => !old.includes(one));
   }
 
-  write({ inventory, ...others }: Unsaved): void {
+  write({ inventory, reported, ...others }: Unsaved): void {
+    const stored = { ...others, reported: reported.map(storedLossReport), holding: inventory };
     unlessSystemError(() => {
       mkdirSync(this.#dir, { recursive: true, mode: 0o700 });
-      writeFileSync(this.pathOf(inventory), JSON.stringify({ ...others, holding: inventory }), {
+      writeFileSync(this.pathOf(inventory), JSON.stringify(stored), {
         mode: 0o600,
       });
     });

@@ -3,12 +3,13 @@
 import type { NodeClient } from '../../client/node-client.ts';
 import type { StepContext } from '../../context/context.ts';
 import { byteCount } from '../../core/byte-count.ts';
+import { say } from '../../core/text.ts';
 import { unavoidable } from '../../core/unavoidable.ts';
 import { warning } from '../../events/events.ts';
 import type { MoveAttempt } from '../../losses/evidence/records.ts';
 import type { MoveSlots } from '../../plan/steps/move-slots.ts';
 import type { SlotSet } from '../../protocol/slots/slot-set.ts';
-import { formatAddress } from '../../protocol/text/addresses.ts';
+import { mention } from '../../protocol/text/addresses.ts';
 import { hasAppendOnlyFile } from '../../protocol/text/info.ts';
 import type { Journal } from '../journal/journal.ts';
 import { NotSaved, type Saving, saveTarget } from '../recovery/save-target.ts';
@@ -130,7 +131,7 @@ export class CopyBudget {
       warning(
         unavoidable(
           'no-room',
-          `The copies of the moved keys have used up their ${budget}, so trib drops the oldest. ${formatAddress(address)} has no live replica, and can lose these keys until it has saved them.`,
+          say`The copies of the moved keys have used up their ${budget}, so trib drops the oldest. ${mention(address)} has no live replica, and can lose these keys until it has saved them.`,
         ),
       ),
     );

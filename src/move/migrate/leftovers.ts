@@ -6,6 +6,7 @@ import type { Context } from '../../context/context.ts';
 import { counted } from '../../core/counted.ts';
 import { escapeKey } from '../../core/escape.ts';
 import { keyLines } from '../../core/key-lines.ts';
+import { say } from '../../core/text.ts';
 import { deletedKeysWarning, type TribEvent } from '../../events/events.ts';
 import type { Leftover } from '../../losses/evidence/records.ts';
 import { nameSlots, SlotSet } from '../../protocol/slots/slot-set.ts';
@@ -100,7 +101,7 @@ export class Leftovers {
       emit(
         deletedKeysWarning(
           this.#unrecorded,
-          `Both masters had some keys of ${nameSlots(this.#unrecorded)}, as after a MIGRATE that broke off.`,
+          say`Both masters had some keys of ${nameSlots(this.#unrecorded)}, as after a MIGRATE that broke off.`,
         ),
       );
   }
@@ -116,7 +117,7 @@ export function leftoverWarnings({ slotsWithLeftovers: slots }: Journal): TribEv
   return [
     deletedKeysWarning(
       slots,
-      `A MIGRATE of ${nameSlots(slots)} broke off, so both masters may have its keys. trib names these when it finishes the move from this machine.`,
+      say`A MIGRATE of ${nameSlots(slots)} broke off, so both masters may have its keys. trib names these when it finishes the move from this machine.`,
     ),
   ];
 }

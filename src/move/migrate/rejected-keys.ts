@@ -3,12 +3,12 @@
 import type { ReplyError } from '../../client/command.ts';
 import type { NodeClient } from '../../client/node-client.ts';
 import { redisCli } from '../../cluster/remedies/remedy.ts';
-import { joinText, say } from '../../core/advice.ts';
 import type { Clock } from '../../core/clock.ts';
 import { TribError } from '../../core/errors.ts';
 import { escapeKey } from '../../core/escape.ts';
 import { keyLines } from '../../core/key-lines.ts';
-import { formatAddress } from '../../protocol/text/addresses.ts';
+import { joinText, say } from '../../core/text.ts';
+import { mention } from '../../protocol/text/addresses.ts';
 import { fieldsOf } from '../../protocol/text/fields.ts';
 import { serverHasBug } from '../../protocol/text/server-bugs.ts';
 import { isBusyKeyError, replyOfTarget } from '../../protocol/text/server-replies.ts';
@@ -26,16 +26,16 @@ export async function keysRejected(batch: SlotKeys, drained: DrainEnds, clock: C
   const ends = { source: drained.source.in(batch.database), target: drained.target.in(batch.database) };
   const sourceImports = drained.targetServes === true;
   const { missing } = await compareCopies({ ...ends, sourceImports }, batch.keys, clock);
-  const [source, target] = [ends.source, ends.target].map(({ address }) => formatAddress(address));
+  const [source, target] = [mention(ends.source.address), mention(ends.target.address)];
   const lines = [
-    `*** ${target} cannot read the values of these keys, so they stay on ${source}:`,
+    say`*** ${target} cannot read the values of these keys, so they stay on ${source}:`,
     ...keyLines(keysOfSlots([{ ...batch, keys: missing }])),
   ];
   const [first] = missing;
   const repair = first && (await repairOfStream(first, ends.source, ends.target));
   return new TribError('failed', joinText(lines), {
     reason: 'incompatible',
-    node: target,
+    node: target.words,
     hint: repair ?? 'Such a value is malformed, or needs a module or a newer server on the target.',
   });
 }

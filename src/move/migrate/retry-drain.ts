@@ -3,10 +3,10 @@
 import { isTemporary, NotNow, ReplyError } from '../../client/command.ts';
 import type { StepContext } from '../../context/context.ts';
 import { answerOrFailover } from '../../context/context.ts';
-import { say } from '../../core/advice.ts';
 import type { TribError } from '../../core/errors.ts';
 import { type Attempt, retry } from '../../core/poll.ts';
-import { formatAddress } from '../../protocol/text/addresses.ts';
+import { say, type Text } from '../../core/text.ts';
+import { formatAddress, mention } from '../../protocol/text/addresses.ts';
 import {
   cannotSend,
   isBroken,
@@ -39,21 +39,21 @@ export function retryDrain<Result>(
       emit({
         type: 'retrying',
         node: source.address,
-        reason: error.message,
+        reason: error.text,
         waitsFor: awaitedAfter(error, ends, context),
       }),
     giveUp: (error, waitedMs) => {
       if (!(error instanceof NotNow)) return error;
       const state = targetServes ? 'Its keys were not moved.' : 'The source keeps these keys.';
-      const ifBroken = `Check whether it can reach ${formatAddress(targetForSource)}, and whether that node is at its maxclients.`;
+      const ifBroken = say`Check whether it can reach ${mention(targetForSource)}, and whether that node is at its maxclients.`;
       const hint = say`${whatToCheck(error, ifBroken)} ${state}`;
-      return cannotSend(source.address, targetForSource, waitedMs, error.message, hint);
+      return cannotSend(source.address, targetForSource, waitedMs, error.text, hint);
     },
   });
 }
 
 /** Undefined if the error says it best. */
-function awaitedAfter(error: TribError, ends: DrainEnds, context: StepContext): string | undefined {
+function awaitedAfter(error: TribError, ends: DrainEnds, context: StepContext): Text | undefined {
   const { source, target } = ends;
   const { plan } = context;
   if (!(error instanceof NotNow)) {
@@ -63,7 +63,7 @@ function awaitedAfter(error: TribError, ends: DrainEnds, context: StepContext): 
   if (!(error.cause instanceof ReplyError)) return undefined;
   const { timeoutMs } = context.moveOptions;
   if (isBroken(error.cause) && timeoutMs < 1000)
-    return `a batch to arrive within --timeout, which is only ${timeoutMs} ms`;
+    return say`a batch to arrive within --timeout, which is only ${timeoutMs} ms`;
   if (isBroken(error.cause)) return answerOrFailover(target, plan);
   return error.cause.code === 'CLUSTERDOWN' ? 'the cluster to serve clients again' : undefined;
 }

@@ -3,11 +3,12 @@
  * Callers give the hint, since the remedy depends on the step.
  */
 
-import { type Hint, joinText } from '../../core/advice.ts';
+import type { Hint } from '../../core/advice.ts';
 import { groupBy } from '../../core/collections.ts';
 import { TribError } from '../../core/errors.ts';
 import { keyLines } from '../../core/key-lines.ts';
-import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
+import { joinText, say, type Text } from '../../core/text.ts';
+import { type Address, mention } from '../../protocol/text/addresses.ts';
 import { keysOfSlots, type SlotKeys } from '../../transfer/keys-differ.ts';
 
 /** "differs": source and target have them with different values or times to live. */
@@ -43,7 +44,7 @@ export function stuckBecause(stuck: readonly StuckSlot[], why: WhyStuck): SlotKe
 
 /** Keys were left where they are because of their size; all others have moved. */
 export class KeysStay extends TribError {
-  constructor(heading: string, stuck: readonly SlotKeys[], hint: Hint) {
+  constructor(heading: Text, stuck: readonly SlotKeys[], hint: Hint) {
     super('unsafe', joinText([heading, ...keyLines(keysOfSlots(stuck))]), {
       reason: 'service-at-risk',
       hint,
@@ -56,10 +57,10 @@ export const raiseTimeout = 'Increase the node timeout temporarily with trib set
 export const allowMore = '--big-keys alone or a longer --max-pause';
 
 export function keysTooLarge(source: Address, stuck: readonly SlotKeys[], hint: Hint): TribError {
-  const heading = `*** Found key(s) so large that moving them would block ${formatAddress(source)} long enough to cause a failover:`;
+  const heading = say`*** Found key(s) so large that moving them would block ${mention(source)} long enough to cause a failover:`;
   return new KeysStay(heading, stuck, hint);
 }
 
-export function keysSkipped(stuck: readonly SlotKeys[], hint: string): TribError {
+export function keysSkipped(stuck: readonly SlotKeys[], hint: Text): TribError {
   return new KeysStay('*** Skipped key(s) too large for the allowed pause:', stuck, hint);
 }

@@ -1,20 +1,13 @@
 /** Builds the errors for keys that were not moved. */
 
 import { redisCli } from '../../cluster/remedies/remedy.ts';
-import {
-  type AdvisedCommand,
-  advice,
-  asAlternative,
-  joinText,
-  type Remedy,
-  say,
-  withFlag,
-} from '../../core/advice.ts';
+import { advice, asAlternative, type Remedy, withFlag } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
 import { keyLines } from '../../core/key-lines.ts';
+import { type AdvisedCommand, joinText, say, type Text } from '../../core/text.ts';
 import type { MoveAttempt } from '../../losses/evidence/records.ts';
-import { formatRanges, SlotSet } from '../../protocol/slots/slot-set.ts';
-import { formatAddress } from '../../protocol/text/addresses.ts';
+import { SlotSet, slotList } from '../../protocol/slots/slot-set.ts';
+import { formatAddress, mention } from '../../protocol/text/addresses.ts';
 import { cutOf, hasRestarted } from '../../protocol/text/history.ts';
 import { hasTrait } from '../../protocol/text/releases.ts';
 import { versionOf } from '../../protocol/text/server-replies.ts';
@@ -29,11 +22,9 @@ import {
   stuckBecause,
 } from './stuck-slot.ts';
 
-const chooseCopies =
-  'Delete the wrong copies, or move the slots again with --replace to keep the values of the source. On the target, send ASKING before GET or DEL, and do not follow redirections.';
+const chooseCopies = say`Delete the wrong copies, or move the slots again with --replace to keep the values of the source. On the target, send ASKING before GET or DEL, and do not follow redirections.`;
 const ofExpiry = 'Another expiry counts as a difference, as after a MIGRATE that arrived late.';
-const afterFailover =
-  'After a failover or a restart, the source may have old copies of these keys, or clients may have created them anew there. --replace would destroy the contents on the target: compare the two copies of each key, merge them if need be, and keep one. If a client has deleted one by then, the other is back.';
+const afterFailover = say`After a failover or a restart, the source may have old copies of these keys, or clients may have created them anew there. --replace would destroy the contents on the target: compare the two copies of each key, merge them if need be, and keep one. If a client has deleted one by then, the other is back.`;
 
 /** The error for slots that stay open. Differing keys are reported before others. */
 export function whyStuck(
@@ -46,14 +37,14 @@ export function whyStuck(
   const { source, step } = ends;
   if (large.length > 0)
     return keysTooLarge(source.address, large, [
-      `${stayOpen(large)} ${raiseTimeout}, then move again.`,
+      say`${stayOpen(large)} ${raiseTimeout}, then move again.`,
       ...atomicWay(ends),
     ]);
   const skipped = stuckBecause(stuck, 'skipped');
-  const way = `from ${formatAddress(source.address)} to ${formatAddress(step.target.address)}`;
+  const way = say`from ${mention(source.address)} to ${mention(step.target.address)}`;
   return keysSkipped(
     skipped,
-    `${stayOpen(skipped)} Move the slots ${way} again with ${allowMore}, or reduce the size of the keys.`,
+    say`${stayOpen(skipped)} Move the slots ${way} again with ${allowMore}, or reduce the size of the keys.`,
   );
 }
 
@@ -110,7 +101,7 @@ export function keysRefused(ends: Ends, found: readonly SlotKeys[]): TribError {
   return new TribError(
     'unsafe',
     joinText([
-      `*** ${formatAddress(ends.source.address)} has key(s) too large for the allowed pause:`,
+      say`*** ${mention(ends.source.address)} has key(s) too large for the allowed pause:`,
       ...keyLines(keysOfSlots(found)),
     ]),
     {
@@ -124,7 +115,7 @@ export function keysRefused(ends: Ends, found: readonly SlotKeys[]): TribError {
   );
 }
 
-function stayOpen(stuck: readonly SlotKeys[]): string {
+function stayOpen(stuck: readonly SlotKeys[]): Text {
   const slots = new SlotSet(stuck.map(({ slot }) => slot)).ranges();
-  return `Slots ${formatRanges(slots, ',')} stay open, and both masters keep their keys.`;
+  return say`Slots ${slotList(slots)} stay open, and both masters keep their keys.`;
 }

@@ -6,12 +6,13 @@ import { peerOfLine } from '../../client/peer.ts';
 import type { Context } from '../../context/context.ts';
 import { groupBy } from '../../core/collections.ts';
 import { poll } from '../../core/poll.ts';
+import { say } from '../../core/text.ts';
 import type { Batch, Found, JournalKey } from '../../losses/evidence/records.ts';
 import { type MoveAttempt, membersOf, type ServerStats } from '../../losses/evidence/records.ts';
 import type { Activity } from '../../losses/judge/batches.ts';
 import { idsOf } from '../../plan/steps/step-kind.ts';
 import { DUMP_FOOTER_BYTES } from '../../protocol/rdb/dump.ts';
-import { formatAddress } from '../../protocol/text/addresses.ts';
+import { mention } from '../../protocol/text/addresses.ts';
 import type { ShardChange } from '../../protocol/text/history.ts';
 import { changeOf, fateOfWrites, isIntact, isSameRun, readingOf } from '../../protocol/text/history.ts';
 import { hasAppendOnlyFile, type InfoFields } from '../../protocol/text/info.ts';
@@ -121,7 +122,7 @@ export class PresentShards {
     const { targetInfo } = this.shown;
     const { target } = this.masters;
     if (targetInfo !== undefined && !isIntact(readingOf(targetInfo), await target.info()))
-      throw new EndChanged(`${formatAddress(target.address)} has failed over or restarted.`);
+      throw new EndChanged(say`${mention(target.address)} has failed over or restarted.`);
   }
 
   /** True if the target has restarted from a snapshot, which may be from a time when it had the slots of the attempt before. */

@@ -3,10 +3,12 @@
 import { ifFailed } from '../../client/command.ts';
 import type { Topology } from '../../cluster/model/topology.ts';
 import type { Context } from '../../context/context.ts';
-import { advice, say } from '../../core/advice.ts';
+import { advice } from '../../core/advice.ts';
 import { counted } from '../../core/counted.ts';
+import { say } from '../../core/text.ts';
 import { warning } from '../../events/events.ts';
 import { nameOfRef } from '../../plan/steps/step-kind.ts';
+import { mention } from '../../protocol/text/addresses.ts';
 import type { KeyCopy } from '../journal/batch-records.ts';
 import { readBatches } from '../journal/batches.ts';
 import type { JournalFolder, LeftJournal } from '../journal/folder.ts';
@@ -74,7 +76,7 @@ export async function setAsideUnseen(
     const target = nameOfRef(attempts[0].target);
     emit(
       warning(
-        say`trib cannot look for the moved keys on ${target}, so the copies of ${counted(file.count, 'key')} are in ${file.path}. If it returns without them: ${advice`trib restore ${file.path} ${target}`}`,
+        say`trib cannot look for the moved keys on ${mention(target)}, so the copies of ${counted(file.count, 'key')} are in ${file.path}. If it returns without them: ${advice`trib restore ${file.path} ${target}`}`,
       ),
     );
   }

@@ -1,10 +1,12 @@
 /** Guards against the last MIGRATE of a source that a replica has replaced: the target would still restore its keys. */
 
 import { within } from '../../core/clock.ts';
+import { say } from '../../core/text.ts';
 import { doubtWarning } from '../../events/events.ts';
 import { nodesOfShard, shardsIn } from '../../plan/shards.ts';
-import { type NodeRef, nameOfRef } from '../../plan/steps/step-kind.ts';
+import type { NodeRef } from '../../plan/steps/step-kind.ts';
 import { nameSlots, SlotSet } from '../../protocol/slots/slot-set.ts';
+import { mention } from '../../protocol/text/addresses.ts';
 import type { NodeLine } from '../../protocol/text/nodes.ts';
 import { presenceOf } from '../../survey/presence.ts';
 import type { MoveContext } from '../context.ts';
@@ -45,7 +47,7 @@ export async function warnOfHungSources(
     context.emit(
       doubtWarning(
         'late-keys',
-        `The former source ${nameOfRef(former)} does not answer. If it is only paused, kill that server instead of letting it continue. Its last MIGRATE would still run, and then old values of keys in ${nameSlots(new SlotSet(open))} can be back.`,
+        say`The former source ${mention(former)} does not answer. If it is only paused, kill that server instead of letting it continue. Its last MIGRATE would still run, and then old values of keys in ${nameSlots(new SlotSet(open))} can be back.`,
       ),
     );
   }

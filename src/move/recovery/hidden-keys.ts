@@ -2,10 +2,11 @@
 
 import type { NodeClient } from '../../client/node-client.ts';
 import type { Context } from '../../context/context.ts';
+import { say } from '../../core/text.ts';
 import { deletedKeysWarning, type TribEvent } from '../../events/events.ts';
 import { idsOf } from '../../plan/steps/step-kind.ts';
 import { nameSlots, SlotSet } from '../../protocol/slots/slot-set.ts';
-import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
+import { type Address, mention } from '../../protocol/text/addresses.ts';
 import { keepsAllWrites } from '../../protocol/text/history.ts';
 import { countKeysBySlot } from '../../survey/slot-keys.ts';
 import type { MoveContext } from '../context.ts';
@@ -28,7 +29,7 @@ export async function warnOfHiddenKeys(
 export function hiddenKeysWarning(owner: Address, slots: readonly number[]): TribEvent {
   return deletedKeysWarning(
     slots,
-    `${formatAddress(owner)} has served ${nameSlots(slots)} without the keys that had moved.`,
+    say`${mention(owner)} has served ${nameSlots(slots)} without the keys that had moved.`,
   );
 }
 
@@ -49,6 +50,6 @@ export async function warnOfOldCopies(
 export function oldCopiesWarning(holder: Address, slots: readonly number[]): TribEvent {
   return deletedKeysWarning(
     slots,
-    `${formatAddress(holder)} may have old copies of moved keys in ${nameSlots(slots)}.`,
+    say`${mention(holder)} may have old copies of moved keys in ${nameSlots(slots)}.`,
   );
 }

@@ -3,11 +3,12 @@
 import { nodeById, type Topology } from '../../cluster/model/topology.ts';
 import { seedsOf } from '../../cluster/remedies/remedy.ts';
 import type { Context } from '../../context/context.ts';
-import { advice, asAlternative, say, withFlag } from '../../core/advice.ts';
+import { advice, asAlternative, withFlag } from '../../core/advice.ts';
 import { filterAsync, sumOf } from '../../core/collections.ts';
 import { counted } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
 import { ifSystemError, unlessSystemError } from '../../core/expected-errors.ts';
+import { say } from '../../core/text.ts';
 import type { TribEvent } from '../../events/events.ts';
 import {
   attemptsIn,

@@ -6,17 +6,19 @@ import type { ClientPool } from '../../client/pool.ts';
 import { nodeById, type Topology } from '../../cluster/model/topology.ts';
 import { migrationsIn } from '../../cluster/slots/migrations.ts';
 import type { StepOutcome } from '../../context/context.ts';
-import { advice, joinText, say } from '../../core/advice.ts';
+import { advice } from '../../core/advice.ts';
 import { sumOf } from '../../core/collections.ts';
 import { counted } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
 import { unlessSystemError } from '../../core/expected-errors.ts';
 import { retry } from '../../core/poll.ts';
+import { joinText, say } from '../../core/text.ts';
 import { note, warning } from '../../events/events.ts';
 import type { MoveAttempt } from '../../losses/evidence/records.ts';
 import type { DeleteOldCopies } from '../../plan/steps/recovery.ts';
 import { nameOfRef } from '../../plan/steps/step-kind.ts';
 import { nameSlots, rangesOf, type SlotRange, SlotSet } from '../../protocol/slots/slot-set.ts';
+import { mention } from '../../protocol/text/addresses.ts';
 import { isIntact, isSameRun } from '../../protocol/text/history.ts';
 import type { InfoFields } from '../../protocol/text/info.ts';
 import type { NodeLine } from '../../protocol/text/nodes.ts';
@@ -125,7 +127,7 @@ export async function findOldCopies(
 export function oldCopiesLeft(steps: readonly DeleteOldCopies[], isRefusal = false): TribError {
   const lines = steps.map(
     ({ node, owner, slots, keys }) =>
-      `${nameOfRef(node)} has old copies of ${counted(keys, 'moved key')} in ${nameSlots(SlotSet.fromRanges(slots))}, which ${nameOfRef(owner)} serves.`,
+      say`${mention(node)} has old copies of ${counted(keys, 'moved key')} in ${nameSlots(SlotSet.fromRanges(slots))}, which ${mention(owner)} serves.`,
   );
   const seeds = steps.slice(0, 1).map(({ owner }) => nameOfRef(owner));
   const effect = isRefusal
@@ -152,7 +154,7 @@ export async function deleteOldCopies(step: DeleteOldCopies, context: MoveContex
       unlessSystemError(() => aside.sync());
       emit(
         warning(
-          say`${nameOfRef(step.owner)} lacks ${counted(aside.count, 'key')} of these copies, as it does if clients have deleted them. They are kept in ${aside.path}. If your application misses them: ${advice`trib restore ${aside.path} ${nameOfRef(step.owner)}`}`,
+          say`${mention(step.owner)} lacks ${counted(aside.count, 'key')} of these copies, as it does if clients have deleted them. They are kept in ${aside.path}. If your application misses them: ${advice`trib restore ${aside.path} ${nameOfRef(step.owner)}`}`,
         ),
       );
     }
@@ -219,6 +221,6 @@ async function deleteAll(step: DeleteOldCopies, aside: SetAside, context: MoveCo
       );
     }
   await sendAll(holder, setStable(await stillSettled(slots)));
-  emit(note(`Deleted the old copies that ${nameOfRef(step.node)} had of ${counted(deleted, 'moved key')}.`));
+  emit(note(say`Deleted the old copies that ${mention(step.node)} had of ${counted(deleted, 'moved key')}.`));
   return 'done';
 }

@@ -13,13 +13,15 @@ import { secondsMissed } from '../../cluster/outages/copy-age.ts';
 import type { AddedSteps } from '../../context/added-steps.ts';
 import type { StepOutcome } from '../../context/context.ts';
 import type { Watch } from '../../context/observer.ts';
-import { advice, say } from '../../core/advice.ts';
+import { advice } from '../../core/advice.ts';
 import { minBy } from '../../core/collections.ts';
+import { say } from '../../core/text.ts';
 import { DataWait, joinLimit } from '../../data-wait/wait.ts';
 import { note, warning } from '../../events/events.ts';
 import { type NodeRef, nameOfRef, type Shard } from '../../plan/plan.ts';
 import type { Failover } from '../../plan/steps/failover.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
+import { mention } from '../../protocol/text/addresses.ts';
 import {
   changeOf,
   hasRestarted,
@@ -280,7 +282,7 @@ export class Promotions {
       },
       { replica, master: seen },
     ] = [watched, follower];
-    const [event, name] = [`${nameOfRef(master)} ${reasons[reason]}.`, nameOfRef(replica)];
+    const [event, name] = [say`${mention(master)} ${reasons[reason]}.`, nameOfRef(replica)];
     const objection = this.#whyNot(watched, follower);
     if (!this.#watched.has(watched.runId)) return;
     if (objection !== undefined) {
@@ -288,7 +290,7 @@ export class Promotions {
       const next = restarted
         ? ''
         : say` The cluster will not elect it either. See ${advice`trib check ${name}`}.`;
-      return emit(warning(say`${event} trib does not promote ${name}: ${objection}.${next}`));
+      return emit(warning(say`${event} trib does not promote ${mention(name)}: ${objection}.${next}`));
     }
     const [client, slots] = [pool.at(replica), seen?.slots ?? []];
     // TAKEOVER needs no votes. It is safe for a master without slots, because no slot changes its owner.
@@ -296,7 +298,7 @@ export class Promotions {
     const step: Failover = { kind: 'failover', master, replica, way };
     let finish: ((outcome: StepOutcome) => void) | undefined;
     const onBegun = (): void => {
-      emit(note(`${event} Promoting ${name} to save its keys.`));
+      emit(note(say`${event} Promoting ${mention(name)} to save its keys.`));
       finish = this.#steps.start(step);
     };
     const election = { ...step, slots, onBegun };
@@ -306,7 +308,8 @@ export class Promotions {
     this.#elections.push(electing);
     const lines = (await electing) ?? [];
     const own = ownLineOf(lines);
-    if (own === undefined) return finish && emit(warning(`trib has not seen ${name} become a master.`));
+    if (own === undefined)
+      return finish && emit(warning(say`trib has not seen ${mention(name)} become a master.`));
     finish?.('done');
     watched.isDemoted = true;
     if (seen?.slots.length === 0) this.strays.push(master);

@@ -4,14 +4,16 @@ import { rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname } from 'node:path';
 import { ReplyError } from '../../client/command.ts';
-import { advice, say, type Text } from '../../core/advice.ts';
+import { advice } from '../../core/advice.ts';
 import { counted } from '../../core/counted.ts';
 import { expectSystemError, unlessSystemError } from '../../core/expected-errors.ts';
+import { say, type Text } from '../../core/text.ts';
 import { deletedKeysWarning, note, warning } from '../../events/events.ts';
 import type { Batch } from '../../losses/evidence/records.ts';
 import type { CopyUse } from '../../losses/judge/batches.ts';
 import { nameOfRef } from '../../plan/steps/step-kind.ts';
 import { nameSlots, SlotSet } from '../../protocol/slots/slot-set.ts';
+import { mention } from '../../protocol/text/addresses.ts';
 import { isBusyKeyError } from '../../protocol/text/server-replies.ts';
 import type { MoveContext } from '../context.ts';
 import type { KeyCopy } from '../journal/batch-records.ts';
@@ -92,9 +94,9 @@ export class Restorer {
     const { emit } = this.#context;
     const { step, isGone } = this.#shardsNow.masters;
     if (this.#restored > 0) {
-      const lacking = isGone === true ? 'the cluster' : nameOfRef(step.target);
-      const cause = `The keys that trib has put back in ${nameSlots(this.#restoredSlots)} are as they were shortly before they moved, so later writes to them are lost.`;
-      emit(note(`Put back ${counted(this.#restored, 'key')} that ${lacking} lacked.`));
+      const lacking = isGone === true ? 'the cluster' : mention(step.target);
+      const cause = say`The keys that trib has put back in ${nameSlots(this.#restoredSlots)} are as they were shortly before they moved, so later writes to them are lost.`;
+      emit(note(say`Put back ${counted(this.#restored, 'key')} that ${lacking} lacked.`));
       emit({ ...deletedKeysWarning(this.#restoredSlots, cause), putBack: this.#restored });
     }
     for (const file of this.#files.values()) file.sync();
@@ -108,7 +110,7 @@ export class Restorer {
     return Array.from(this.#files, ([kind, { count, path }]) =>
       kind === 'present'
         ? `${counted(count, 'moved key was', 'moved keys were')} not put back, because clients may have created them anew. Their contents at the time of the move are in ${path}: load it into a spare server to compare, and then delete it.`
-        : say`${counted(count, 'absent key was', 'absent keys were')} not put back, because clients may have deleted them; their copies are in ${path}.${dirname(path) === this.#context.journal.folder?.dir ? '' : inTemporaryFolder} Delete that file only if ${nameOfRef(attempt.target)} was shut down cleanly and has loaded its files, and otherwise restore it: ${advice`trib restore ${path} ${master}`}`,
+        : say`${counted(count, 'absent key was', 'absent keys were')} not put back, because clients may have deleted them; their copies are in ${path}.${dirname(path) === this.#context.journal.folder?.dir ? '' : inTemporaryFolder} Delete that file only if ${mention(attempt.target)} was shut down cleanly and has loaded its files, and otherwise restore it: ${advice`trib restore ${path} ${master}`}`,
     );
   }
 

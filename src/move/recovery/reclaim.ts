@@ -3,14 +3,15 @@
 import { ifFailed } from '../../client/command.ts';
 import type { NodeClient } from '../../client/node-client.ts';
 import { peerOfLine } from '../../client/peer.ts';
-import { advice, say } from '../../core/advice.ts';
+import { advice } from '../../core/advice.ts';
 import { sumOf } from '../../core/collections.ts';
 import { counted } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
 import { poll } from '../../core/poll.ts';
+import { say } from '../../core/text.ts';
 import { type MoveSlots, nameOfRef } from '../../plan/plan.ts';
 import { nameSlots, rangesOf, SlotSet } from '../../protocol/slots/slot-set.ts';
-import { formatAddress } from '../../protocol/text/addresses.ts';
+import { formatAddress, mention } from '../../protocol/text/addresses.ts';
 import type { NodeLine } from '../../protocol/text/nodes.ts';
 import { fetchOwnNode } from '../../survey/cluster-nodes.ts';
 import { countKeys } from '../../survey/slot-keys.ts';
@@ -66,11 +67,11 @@ export async function refuseBesideOnlyCopy(
     const [name, promoted] = [formatAddress(former.address), nameOfRef(step.target)];
     throw new TribError(
       'unsafe',
-      `${name} was replaced by ${promoted}, but has taken ${nameSlots(claimed)}, and has the only copy of their ${counted(keys, 'key')}.`,
+      say`${mention(name)} was replaced by ${mention(promoted)}, but has taken ${nameSlots(claimed)}, and has the only copy of their ${counted(keys, 'key')}.`,
       {
         reason: 'data-at-risk',
         node: name,
-        hint: say`Do not stop that server. Once it reaches the other nodes, this moves the keys to ${promoted}: ${advice`trib resume ${promoted}`}`,
+        hint: say`Do not stop that server. Once it reaches the other nodes, this moves the keys to ${mention(promoted)}: ${advice`trib resume ${promoted}`}`,
       },
     );
   }

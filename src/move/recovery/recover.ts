@@ -4,13 +4,14 @@ import { peerOfLine } from '../../client/peer.ts';
 import { isFailing } from '../../cluster/model/merge.ts';
 import { type HiddenKeys, oldCopiesInDoubt, thoseInDoubt } from '../../cluster/slots/old-copies.ts';
 import { stillWaiting } from '../../context/context.ts';
-import { advice, say } from '../../core/advice.ts';
+import { advice } from '../../core/advice.ts';
 import { poll } from '../../core/poll.ts';
+import { say } from '../../core/text.ts';
 import { isOfOtherShard, nodesOfShard, shardsIn } from '../../plan/shards.ts';
 import type { MoveSlots } from '../../plan/steps/move-slots.ts';
 import { idsOf, nameOfRef } from '../../plan/steps/step-kind.ts';
 import { nameSlots, SlotSet } from '../../protocol/slots/slot-set.ts';
-import { formatAddress } from '../../protocol/text/addresses.ts';
+import { formatAddress, mention } from '../../protocol/text/addresses.ts';
 import { cutOf } from '../../protocol/text/history.ts';
 import type { NodeLine } from '../../protocol/text/nodes.ts';
 import { isMaster, ownLineOf } from '../../protocol/text/nodes.ts';
@@ -167,7 +168,7 @@ async function outrank(ends: Ends, views: Views, context: MoveContext): Promise<
   await context.turn?.take('exclusive');
   if (!(await endFailedHandOver(source, [step.target.id]))) {
     await untilNoneHandsOver(source, context.clock);
-    throw new EndChanged(`${nameOfRef(step.source)} has ended a hand-over.`);
+    throw new EndChanged(say`${mention(step.source)} has ended a hand-over.`);
   }
   await outrankFormerTarget(ends, { node: step.source, client: source }, context);
   await raiseOtherTargets(ends, formerTargets(ends, views.target, context), views.target, context);
@@ -224,23 +225,24 @@ export async function untilFormerTargetFollows(
   const former = await poll(async () => formerTargets(ends, await fetchNodes(ends.target), context)[0], {
     ...{ clock, signal, timeoutMs: Math.min(joinTimeoutMs, returnWithinMs) },
     until: (line) => line === undefined,
-    onWait: (line) => line && stillWaiting(context, `${nameOf(line)} has not returned as a replica yet`),
+    onWait: (line) =>
+      line && stillWaiting(context, say`${mention(nameOf(line))} has not returned as a replica yet`),
   });
   if (former === undefined || signal.aborted) return former === undefined;
   const name = nameOf(former);
   if (!isFailing(former))
     throw new MoveStopped(
       'timeout',
-      `The move of ${nameSlots(held)} cannot end, because the former target ${name} has returned as a master.`,
+      say`The move of ${nameSlots(held)} cannot end, because the former target ${mention(name)} has returned as a master.`,
       {
         hint: say`This makes it a replica, and finishes the move: ${advice`trib resume ${nameOfRef(ends.step.target)}`}`,
       },
     );
   throw new MoveStopped(
     'timeout',
-    `The move of ${nameSlots(held)} cannot end while the former target ${name} is down or cut off.`,
+    say`The move of ${nameSlots(held)} cannot end while the former target ${mention(name)} is down or cut off.`,
     {
-      hint: say`Clients can use all keys meanwhile. If the slots were closed now, Valkey could make ${name} the master again when it returns, with its old data.\nStart ${name} as it is, or repair its network. If it is gone for good, remove it instead, and never start it with its old nodes.conf: ${advice`trib del-node ${nameOfRef(ends.step.target)} ${name}`}`,
+      hint: say`Clients can use all keys meanwhile. If the slots were closed now, Valkey could make ${mention(name)} the master again when it returns, with its old data.\nStart ${mention(name)} as it is, or repair its network. If it is gone for good, remove it instead, and never start it with its old nodes.conf: ${advice`trib del-node ${nameOfRef(ends.step.target)} ${name}`}`,
     },
   );
 }

@@ -6,13 +6,14 @@
 
 import { ifFailed } from '../../client/command.ts';
 import type { Topology } from '../../cluster/model/topology.ts';
+import { say, type Text } from '../../core/text.ts';
 import { doubtWarning, warning } from '../../events/events.ts';
 import type { HandOver, MoveAttempt } from '../../losses/evidence/records.ts';
 import { assess, looksLikeCleanRestart } from '../../losses/judge/assess.ts';
 import type { FailureVerdict } from '../../losses/judge/verdict.ts';
 import { copyFilesNow, inWords } from '../../losses/words/failures.ts';
-import { nameOfRef } from '../../plan/steps/step-kind.ts';
 import { rangesOf, SlotSet } from '../../protocol/slots/slot-set.ts';
+import { mention } from '../../protocol/text/addresses.ts';
 import { hasRestarted, keepsAllWrites, readingOf, runIdOf } from '../../protocol/text/history.ts';
 import type { InfoFields } from '../../protocol/text/info.ts';
 import type { MoveContext } from '../context.ts';
@@ -96,7 +97,7 @@ export async function warnOfUnjudged(context: MoveContext): Promise<void> {
     context.emit(
       doubtWarning(
         'unchecked-target',
-        `trib cannot check the keys that ${nameOfRef(target)} has received. If it has restarted, some may be lost: copy the RDB or append only file of ${nameOfRef(source)} now. trib resume checks them.`,
+        say`trib cannot check the keys that ${mention(target)} has received. If it has restarted, some may be lost: copy the RDB or append only file of ${mention(source)} now. trib resume checks them.`,
       ),
     );
 }
@@ -131,7 +132,7 @@ function reviewTarget(
     // A master that has just restarted may be about to give way to a replica that has the keys.
     const runId = runIdOf(shardsNow.shown.targetInfo);
     if (runId !== undefined && (await failovers.demotes(masters.step.target, runId)))
-      throw new EndChanged(`${nameOfRef(masters.step.target)} has failed over.`);
+      throw new EndChanged(say`${mention(masters.step.target)} has failed over.`);
 
     // The copies can take gigabytes, so each batch is put back as it is looked up.
     const restorer = new Restorer(shardsNow, context);
@@ -170,10 +171,10 @@ function reviewTarget(
 }
 
 /** Keeps what is left of an attempt's batches, and returns the sentence that says so. */
-function keepIncomplete(attempt: MoveAttempt, journal: Journal): string {
+function keepIncomplete(attempt: MoveAttempt, journal: Journal): Text {
   const path = journal.keepBatches(attempt);
-  const lacks = `The journal lacks some of the keys that went to ${nameOfRef(attempt.target)}, so trib could only count those`;
-  return path === undefined ? `${lacks}.` : `${lacks}. Its damaged file is kept as ${path}.`;
+  const lacks = say`The journal lacks some of the keys that went to ${mention(attempt.target)}, so trib could only count those`;
+  return path === undefined ? say`${lacks}.` : say`${lacks}. Its damaged file is kept as ${path}.`;
 }
 
 function leaveToResume(

@@ -7,12 +7,12 @@ import { listNodes } from '../../cluster/findings/finding.ts';
 import { redisCli } from '../../cluster/remedies/remedy.ts';
 import { fsyncPolicyOf, saveSettings } from '../../cluster/settings/persistence.ts';
 import { reportingWait, type StepContext, stillWaiting } from '../../context/context.ts';
-import { say } from '../../core/advice.ts';
 import { delay } from '../../core/clock.ts';
 import { Interrupted, TribError } from '../../core/errors.ts';
 import { Semaphore } from '../../core/semaphore.ts';
+import { say, type Text } from '../../core/text.ts';
 import { DataWait, type Limit, stallLimit } from '../../data-wait/wait.ts';
-import { formatAddress } from '../../protocol/text/addresses.ts';
+import { formatAddress, mention } from '../../protocol/text/addresses.ts';
 import { allowanceIn } from '../../protocol/text/data-work.ts';
 import { hasAppendOnlyFile, type InfoFields, infoNumber } from '../../protocol/text/info.ts';
 import { hasOtherChild } from '../../protocol/text/server-replies.ts';
@@ -47,10 +47,10 @@ export class NotSaved extends TribError {
   /** True if it has tried, and that has failed or has stopped making progress. */
   readonly hasFailed: boolean;
 
-  constructor({ address }: NodeClient, reason: string, kind: keyof typeof hints) {
+  constructor({ address }: NodeClient, reason: Text, kind: keyof typeof hints) {
     super(
       'failed',
-      `${formatAddress(address)} ${kind === 'unsynced' || kind === 'silent' ? 'may not have' : 'has not'} saved the moved keys: ${reason}.`,
+      say`${mention(address)} ${kind === 'unsynced' || kind === 'silent' ? 'may not have' : 'has not'} saved the moved keys: ${reason}.`,
       {
         node: formatAddress(address),
         hint: hints[kind],
@@ -66,7 +66,7 @@ export class WritesStopped extends TribError {
   constructor({ address }: NodeClient) {
     super(
       'failed',
-      `The keys have moved, but ${formatAddress(address)} refuses all writes now (MISCONF), because the BGSAVE that trib ran there has failed.`,
+      say`The keys have moved, but ${mention(address)} refuses all writes now (MISCONF), because the BGSAVE that trib ran there has failed.`,
       {
         node: formatAddress(address),
         hint: say`See its log and the free space of its disk. The next BGSAVE that succeeds ends this. To accept writes without a snapshot: ${redisCli({ address }, 'config', 'set', 'stop-writes-on-bgsave-error', 'no')}`,
@@ -155,7 +155,7 @@ async function refuseSharedFile(target: NodeClient, context: StepContext): Promi
   const owners = (await askOtherOwners(target, context)).known('append only file');
   const names = listNodes(owners.map(({ node }) => node));
   if (owners.length > 0)
-    throw new NotSaved(target, `its append only file is also that of ${names}`, 'shared');
+    throw new NotSaved(target, say`its append only file is also that of ${names}`, 'shared');
 }
 
 async function untilSynced(target: NodeClient, context: StepContext): Promise<void> {
@@ -260,6 +260,6 @@ async function untilIdle(
   return left === undefined ? info : undefined;
 }
 
-function savingText({ address }: NodeClient): string {
-  return `${formatAddress(address)} is saving the moved keys`;
+function savingText({ address }: NodeClient): Text {
+  return say`${mention(address)} is saving the moved keys`;
 }

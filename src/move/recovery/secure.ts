@@ -4,10 +4,11 @@ import { ConnectionLost, ifFailed } from '../../client/command.ts';
 import { peerOfLine } from '../../client/peer.ts';
 import { redisCli } from '../../cluster/remedies/remedy.ts';
 import { type StepOutcome, uninterruptible } from '../../context/context.ts';
-import { advice, say, sentences } from '../../core/advice.ts';
+import { advice } from '../../core/advice.ts';
 import { within } from '../../core/clock.ts';
 import { filterAsync } from '../../core/collections.ts';
 import { TribError, wholeHint } from '../../core/errors.ts';
+import { say, sentences } from '../../core/text.ts';
 import { unavoidable } from '../../core/unavoidable.ts';
 import { warning } from '../../events/events.ts';
 import { type MasterInventory, type MoveAttempt, membersOf } from '../../losses/evidence/records.ts';
@@ -18,6 +19,7 @@ import { stepsOf } from '../../plan/steps/kinds.ts';
 import type { DeleteOldCopies, PutBack } from '../../plan/steps/recovery.ts';
 import { distinctNodes } from '../../plan/steps/step-kind.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
+import { mention } from '../../protocol/text/addresses.ts';
 import { isIntact, isSameRun } from '../../protocol/text/history.ts';
 import { hasAppendOnlyFile } from '../../protocol/text/info.ts';
 import { isMaster, ownLineOf } from '../../protocol/text/nodes.ts';
@@ -207,7 +209,7 @@ async function allReported(tasks: readonly Promise<void>[], { emit }: MoveContex
 function notCounted({ source, target }: MoveAttempt): TribError {
   return new TribError(
     'failed',
-    `${nameOfRef(target)} has failed, and the keys that it received cannot be counted yet.`,
+    say`${mention(target)} has failed, and the keys that it received cannot be counted yet.`,
     {
       reason: 'keys-in-doubt',
       node: nameOfRef(target),
@@ -240,7 +242,7 @@ async function settle(
   if (views.some((lines) => slots.within(ownLineOf(lines ?? [])?.slots ?? []).size > 0))
     throw new TribError(
       'failed',
-      `${nameOfRef(node)} has been replaced by its replica, which may lack moved keys.`,
+      say`${mention(node)} has been replaced by its replica, which may lack moved keys.`,
       {
         reason: 'keys-in-doubt',
         node: nameOfRef(node),
@@ -248,7 +250,7 @@ async function settle(
       },
     );
   if (!attempts.every((attempt) => isIntact(attempt.target, info)))
-    throw new EndChanged(`${nameOfRef(node)} has failed over or restarted.`);
+    throw new EndChanged(say`${mention(node)} has failed over or restarted.`);
   return attempts.filter(
     (attempt) => !own?.importing.some(({ slot }) => journal.stateOf(attempt).slots.has(slot)),
   );
@@ -273,7 +275,7 @@ async function save(
       { keepsSnapshot: context.journal.mayHaveLastCopy(node), erasesFiles },
     );
     if (saving !== 'interrupted') return saving;
-    const message = `${nameOfRef(node)} has not saved the moved keys yet, and would lose them in a crash. To save them, run BGSAVE there.`;
+    const message = say`${mention(node)} has not saved the moved keys yet, and would lose them in a crash. To save them, run BGSAVE there.`;
     emit({ ...warning(unavoidable('unsaved-target', message)), unsaved: node.address });
     return isUnapproved ? 'unsaved' : saving;
   } catch (error) {
@@ -318,7 +320,7 @@ async function refuseToEraseFiles(
   const resume = advice`trib resume ${nameOfRef(target)} --no-save`;
   throw new TribError(
     'failed',
-    say`${cause.text} ${nameOfRef(holder)} was not removed, because only its files may have these keys on disk.`,
+    say`${cause.text} ${mention(holder)} was not removed, because only its files may have these keys on disk.`,
     {
       node: cause.node,
       hint: say`Have the targets save, or wait for their next snapshot. Then this removes the node, and empties its files: ${resume}`,

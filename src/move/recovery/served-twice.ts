@@ -4,9 +4,9 @@
  * Moving the slots again would discard those on the target.
  */
 
-import { joinText } from '../../core/advice.ts';
-import { nameOfRef } from '../../plan/steps/step-kind.ts';
+import { joinText, say } from '../../core/text.ts';
 import { nameSlots, SlotSet } from '../../protocol/slots/slot-set.ts';
+import { mention } from '../../protocol/text/addresses.ts';
 import type { MoveContext } from '../context.ts';
 import type { Ends } from '../ends.ts';
 import { liveReplicaIn, outrankFormerTarget } from '../epochs.ts';
@@ -32,14 +32,14 @@ export async function refuseWhileFormerServes(
   // Outrank the former target before stopping: its other slots must stay with its successor in any case.
   const helper = await liveReplicaIn(views.target, context);
   if (helper !== undefined) await outrankFormerTarget(ends, helper, context);
-  const [former, source, promoted] = [served.target, step.source, step.target].map(nameOfRef);
+  const [former, source, promoted] = [mention(served.target), mention(step.source), mention(step.target)];
   throw new MoveStopped(
     'unsafe',
-    `${former} is cut off from the cluster, and was replaced by ${promoted}. But it has taken ${nameSlots(SlotSet.fromRanges(served.slots))}, which the other nodes still list under ${source}. Each of the two may have writes there that the other lacks.`,
+    say`${former} is cut off from the cluster, and was replaced by ${promoted}. But it has taken ${nameSlots(SlotSet.fromRanges(served.slots))}, which the other nodes still list under ${source}. Each of the two may have writes there that the other lacks.`,
     {
       hint: joinText([
-        `To keep those on ${former}, open its bus port soon. It then gets the slots, which undoes the writes on ${source} since the migration.`,
-        `To keep those on ${source}, run SAVE on ${former}, copy its RDB file, and stop it.`,
+        say`To keep those on ${former}, open its bus port soon. It then gets the slots, which undoes the writes on ${source} since the migration.`,
+        say`To keep those on ${source}, run SAVE on ${former}, copy its RDB file, and stop it.`,
       ]),
     },
   );

@@ -3,6 +3,7 @@
 import { mastersOf, nodeById, type Topology } from '../../cluster/model/topology.ts';
 import { openSlotsOf } from '../../cluster/slots/replica-slots.ts';
 import type { Context } from '../../context/context.ts';
+import { say } from '../../core/text.ts';
 import { deletedKeysWarning, type TribEvent } from '../../events/events.ts';
 import type { MoveAttempt } from '../../losses/evidence/records.ts';
 import type { Plan } from '../../plan/plan.ts';
@@ -36,7 +37,7 @@ export async function unansweredWarnings(
     if (unanswered.length > 0 && (await mayHaveRevived(attempt, topology, context)))
       for (const slot of unanswered) slots.add(slot);
   }
-  const message = `The journal has no reply to a MIGRATE of ${nameSlots(slots)}, so both masters may have its keys.`;
+  const message = say`The journal has no reply to a MIGRATE of ${nameSlots(slots)}, so both masters may have its keys.`;
   return slots.size === 0 ? [] : [deletedKeysWarning(slots, message)];
 }
 

@@ -7,6 +7,7 @@ import type { ClientPool } from '../../client/pool.ts';
 import { type ClusterNode, nodeById, type Topology } from '../../cluster/model/topology.ts';
 import type { Context } from '../../context/context.ts';
 import { sumOf } from '../../core/collections.ts';
+import { say } from '../../core/text.ts';
 import { note, restartNote, type TribEvent, warning } from '../../events/events.ts';
 import type { MasterInventory } from '../../losses/evidence/records.ts';
 import { copyFilesOfSources } from '../../losses/words/failures.ts';
@@ -16,8 +17,9 @@ import { type Plan, skipsSave } from '../../plan/plan.ts';
 import { relocateRecords } from '../../plan/relocate.ts';
 import { slotsOfPlan } from '../../plan/slots-of-plan.ts';
 import { stepsOf } from '../../plan/steps/kinds.ts';
-import { idsOf, nameOfRef, refTo } from '../../plan/steps/step-kind.ts';
+import { idsOf, refTo } from '../../plan/steps/step-kind.ts';
 import { type SlotRange, SlotSet } from '../../protocol/slots/slot-set.ts';
+import { mention } from '../../protocol/text/addresses.ts';
 import { isSameRun } from '../../protocol/text/history.ts';
 import { countKeys } from '../../survey/slot-keys.ts';
 import type { LeftJournal } from '../journal/folder.ts';
@@ -43,7 +45,7 @@ export function earlierSaves(plan: Plan, topology: Topology, context: Context): 
     .filter(({ id }) => !targetIds.includes(id))
     .map((master) =>
       note(
-        `An earlier move has stopped before ${nameOfRef(master)} had saved its keys. If it has save points, trib runs BGSAVE there.`,
+        say`An earlier move has stopped before ${mention(master)} had saved its keys. If it has save points, trib runs BGSAVE there.`,
       ),
     );
 }

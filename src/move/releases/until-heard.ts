@@ -3,7 +3,8 @@
 import type { Peer } from '../../client/peer.ts';
 import { TribError } from '../../core/errors.ts';
 import { type Attempt, poll } from '../../core/poll.ts';
-import { formatAddress } from '../../protocol/text/addresses.ts';
+import { say } from '../../core/text.ts';
+import { mention } from '../../protocol/text/addresses.ts';
 import type { NodeLine } from '../../protocol/text/nodes.ts';
 import { introduce, type Means } from '../../routines/meets.ts';
 import { fetchNodes } from '../../survey/cluster-nodes.ts';
@@ -31,9 +32,9 @@ export async function untilHeard(
     }
     return isHeard(await fetchNodes(pool.at(receiver)));
   };
-  const [from, to] = [senders.at(-1) as Peer, receiver].map(({ address }) => formatAddress(address));
+  const [from, to] = [mention((senders.at(-1) as Peer).address), mention(receiver.address)];
   const giveUp = () =>
-    new TribError('unsafe', `${to} receives nothing from ${from} on the cluster bus.`, {
+    new TribError('unsafe', say`${to} receives nothing from ${from} on the cluster bus.`, {
       hint: 'Slots cannot be moved safely. Open the bus ports between the two nodes.',
     });
   await poll(look, { clock, timeoutMs: packetTimeoutMs, pauseMs, giveUp });

@@ -1,10 +1,12 @@
 /** `trib acl`: compares the ACL users of all nodes, and copies those of one node to the others. */
+
 import { string as argument } from '@oclif/core/args';
 import { boolean, string } from '@oclif/core/flags';
 import { clusterOf } from '../../cli/access/seeds.ts';
 import { TribCommand } from '../../cli/base-command.ts';
 import { planFlags, skipFlags } from '../../cli/flags/shared.ts';
 import { refuseFlags, wrongWords } from '../../cli/usage/words.ts';
+import { say } from '../../core/text.ts';
 import { diffOutput, output } from './lines.ts';
 import { aclDiff, aclSync } from './run.ts';
 
@@ -39,7 +41,7 @@ export class AclCommand extends TribCommand {
       return this.operate(await this.readingSession(flags, addresses), { output: diffOutput }, aclDiff, {});
     }
     const { from, prune, rewrite, 'skip-unreachable': skipUnreachable } = flags;
-    if (!from) throw wrongWords('Missing --from NODE, the node whose users are right.', AclCommand.usage);
+    if (!from) throw wrongWords(say`Missing --from NODE, the node whose users are right.`, AclCommand.usage);
     const cluster = await clusterOf(addresses, { nodes: [from], asks: this.mayAsk(flags) });
     const session = await this.session(flags, cluster);
     const question = 'Do you want to change these users?';

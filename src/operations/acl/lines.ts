@@ -1,8 +1,10 @@
 /** Output of `trib acl`. */
+
 import type { EventLines, Output } from '../../cli/views/output.ts';
 import { refusalLines, stop, verdictLines } from '../../cli/views/setup-lines.ts';
-import { nameOfRef } from '../../plan/plan.ts';
+import { say } from '../../core/text.ts';
 import { type CopyUsers, describeChanges } from '../../plan/steps/copy-users.ts';
+import { mention } from '../../protocol/text/addresses.ts';
 
 const headings = { role: 'role', other: 'lines that begin with' };
 
@@ -27,7 +29,7 @@ export const output: Output = {
   pipe: {
     planned: ({ steps }) =>
       (steps[0] as CopyUsers).targets.map(
-        (target) => `${nameOfRef(target.node)}: ${describeChanges(target)}`,
+        (target) => say`${mention(target.node)}: ${describeChanges(target)}`,
       ),
     on: refusalLines,
     success: 'The users are copied.',
@@ -36,9 +38,9 @@ export const output: Output = {
     preview({ steps }) {
       const { source, targets } = steps[0] as CopyUsers;
       return {
-        heading: `Copy the ACL users of ${nameOfRef(source)}`,
+        heading: say`Copy the ACL users of ${mention(source)}`,
         table: [
-          { head: 'node', cells: targets.map(({ node }) => nameOfRef(node)) },
+          { head: 'node', cells: targets.map(({ node }) => mention(node)) },
           { head: 'changes', cells: targets.map(describeChanges) },
         ],
       };

@@ -8,10 +8,12 @@ import { diffUsers, namesIn } from '../../cluster/settings/setup-diff.ts';
 import type { SeededOptions } from '../../context/options.ts';
 import { advice } from '../../core/advice.ts';
 import { listOf } from '../../core/counted.ts';
+import { say } from '../../core/text.ts';
 import { outsiderWarnings, refuseSecondCluster } from '../../engine/listed-outsiders.ts';
 import { runPlan } from '../../engine/run-plan.ts';
 import { membersOf, withContext } from '../../engine/with-context.ts';
 import { finishedWithoutMoves, note, type TribEvent, unchanged, warning } from '../../events/events.ts';
+import { mention } from '../../protocol/text/addresses.ts';
 import { nodeNamed } from '../../survey/named-node.ts';
 import { partsForUsers, requireSetups, surveySetups } from '../../survey/setups.ts';
 import { survey } from '../../survey/survey.ts';
@@ -66,7 +68,7 @@ export function aclSync(options: AclSyncOptions): AsyncGenerator<TribEvent, void
       );
     const every = reached.length < topology.nodes.length ? 'Every other node' : 'Every node';
     if (finished !== undefined) yield finished;
-    else yield* unchanged('acl-sync', `${every} has the users of ${nameOfNode(from)}.`, context.elapsedMs());
+    else yield* unchanged('acl-sync', say`${every} has the users of ${mention(from)}.`, context.elapsedMs());
   });
 }
 
@@ -75,7 +77,7 @@ function* keptNotes(setups: readonly Setup[], source: Setup): Generator<TribEven
     const kept = namesIn(setups, `${noun}s`).filter((name) => !source[`${noun}s`].has(name));
     if (kept.length > 0)
       yield note(
-        `${nameOfNode(source.node)} lacks the ${listOf(noun, kept)}, which other nodes keep unless you add --prune.`,
+        say`${mention(source.node)} lacks the ${listOf(noun, kept)}, which other nodes keep unless you add --prune.`,
       );
   }
 }

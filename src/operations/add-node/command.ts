@@ -15,9 +15,9 @@ import { operateOrContinue } from '../../cli/runs/repeated.ts';
 import { writeHeadline } from '../../cli/session.ts';
 import { refuseMore, wrongWords } from '../../cli/usage/words.ts';
 import type { Topology } from '../../cluster/model/topology.ts';
-import { say } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
-import { type Endpoint, formatAddress, takeEndpoint } from '../../protocol/text/addresses.ts';
+import { say } from '../../core/text.ts';
+import { type Endpoint, formatAddress, mention, takeEndpoint } from '../../protocol/text/addresses.ts';
 import { output } from './lines.ts';
 import { addNode } from './run.ts';
 
@@ -81,7 +81,7 @@ export class AddNode extends TribCommand {
 /** Throws a TribError ("unsafe") if EXISTING_HOST:PORT is an empty node: usually the addresses are swapped. */
 function refuseLoneNode({ nodes, seed }: Topology): void {
   if (nodes.length > 1 || nodes.some(({ slotCount }) => slotCount > 0)) return;
-  throw new TribError('unsafe', `${formatAddress(seed)} is not part of a cluster.`, {
+  throw new TribError('unsafe', say`${mention(seed)} is not part of a cluster.`, {
     hint: say`The new node comes first, then a node of the cluster.\nUsage: trib ${AddNode.usage}`,
   });
 }
@@ -98,7 +98,7 @@ async function nodesIn(
     const cluster = await impliedCluster(fallbacks);
     if (cluster === undefined)
       throw wrongWords(
-        `Missing EXISTING_HOST:PORT. ${formatAddress(newNode)} was taken as the new node.`,
+        say`Missing EXISTING_HOST:PORT. ${mention(newNode)} was taken as the new node.`,
         AddNode.usage,
       );
     return { newNode, cluster };

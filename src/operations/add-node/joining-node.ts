@@ -6,11 +6,12 @@ import { mergeViews } from '../../cluster/model/merge.ts';
 import { isUp } from '../../cluster/model/node-state.ts';
 import { type NodeView, slotHolders, type Topology } from '../../cluster/model/topology.ts';
 import { TribError } from '../../core/errors.ts';
+import { say } from '../../core/text.ts';
 import type { Plan } from '../../plan/plan.ts';
 import { stepsOf } from '../../plan/steps/kinds.ts';
 import type { NodeRef } from '../../plan/steps/step-kind.ts';
 import { idsOf } from '../../plan/steps/step-kind.ts';
-import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
+import { type Address, formatAddress, mention } from '../../protocol/text/addresses.ts';
 import { findNodeAt } from '../../survey/ask-node.ts';
 import { librariesOf, visibleLibrariesOf } from '../../survey/libraries.ts';
 import { addressTaken, formerHolder, type Naming } from '../../survey/named-node.ts';
@@ -38,7 +39,7 @@ export async function surveyJoiningNode(
 export async function joiningNodeOf(pool: ClientPool, view: NodeView): Promise<JoiningNode> {
   const node = mergeViews(view.address, [view]).nodes.find(({ id }) => id === view.id);
   if (node === undefined)
-    throw new TribError('failed', `${formatAddress(view.address)} does not list itself in CLUSTER NODES.`);
+    throw new TribError('failed', say`${mention(view.address)} does not list itself in CLUSTER NODES.`);
   return { node, libraries: (await visibleLibrariesOf(pool.at(view)))?.size ?? 0 };
 }
 

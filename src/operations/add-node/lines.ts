@@ -1,8 +1,10 @@
 /** Output of `trib add-node`; pipes get redis-cli's lines. Source: redis-cli.c clusterManagerCommandAddNode. */
 
 import type { Output } from '../../cli/views/output.ts';
+import { say } from '../../core/text.ts';
 import { describeStep, stepsOf } from '../../plan/steps/kinds.ts';
 import { nameOfRef } from '../../plan/steps/step-kind.ts';
+import { mention } from '../../protocol/text/addresses.ts';
 
 export const output: Output = {
   pipe: {
@@ -35,13 +37,13 @@ export const output: Output = {
       const join = stepsOf(steps, 'join')[0];
       if (join === undefined) return { heading: 'Add a node to the cluster', steps: 'always' };
       const master = stepsOf(steps, 'replicate')[0]?.master;
-      const role = master === undefined ? 'master without slots' : `replica of ${nameOfRef(master)}`;
-      const notes = stepsOf(steps, 'copy-setup').map((step) => `First ${describeStep(step)}.`);
-      return { heading: `Add ${nameOfRef(join.node)} to the cluster as a ${role}`, notes };
+      const role = master === undefined ? 'master without slots' : say`replica of ${mention(master)}`;
+      const notes = stepsOf(steps, 'copy-setup').map((step) => say`First ${describeStep(step)}.`);
+      return { heading: say`Add ${mention(join.node)} to the cluster as a ${role}`, notes };
     },
     ending(_, steps) {
       const join = stepsOf(steps, 'join')[0];
-      return `Added ${join === undefined ? 'the node' : nameOfRef(join.node)} in`;
+      return say`Added ${join === undefined ? 'the node' : mention(join.node)} in`;
     },
   },
 };

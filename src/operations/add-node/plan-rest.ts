@@ -13,16 +13,17 @@ import {
   type Topology,
   viewsOf,
 } from '../../cluster/model/topology.ts';
-import { advice, say } from '../../core/advice.ts';
+import { advice } from '../../core/advice.ts';
 import { counted } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
+import { say, type Text } from '../../core/text.ts';
 import { refuseMixture, refuseUsed } from '../../plan/empty-node.ts';
 import { refuseNewMembers } from '../../plan/obstacles.ts';
 import type { AddNodePlan } from '../../plan/plan.ts';
 import type { Step } from '../../plan/steps/kinds.ts';
 import { replicateStep } from '../../plan/steps/replicate.ts';
 import { agreementOf } from '../../plan/steps/waits.ts';
-import { formatAddress } from '../../protocol/text/addresses.ts';
+import { formatAddress, mention } from '../../protocol/text/addresses.ts';
 import {
   type AddNodeRequest,
   isEmptyAmong,
@@ -52,7 +53,7 @@ export function planRestOfAddNode(
   const hasRole = node.slotCount > 0 || node.masterId !== undefined;
   if (hasRole && isMemberFor(holders)) {
     if (masterId !== undefined && masterId !== (node.masterId ?? node.id))
-      throw otherRole(topology, node, `not in the shard of ${nameOfId(topology, masterId)}`);
+      throw otherRole(topology, node, say`not in the shard of ${mention(nameOfId(topology, masterId))}`);
     return planRestOfMember(topology, joiningNode, request);
   }
   if (request.as === 'master' && isMemberFor(members)) return undefined;
@@ -106,21 +107,25 @@ function untilFirstLink(topology: Topology, node: ClusterNode): Step[] {
 }
 
 /** "a replica of HOST:PORT" */
-export function roleOf(topology: Topology, { masterId, slotCount }: ClusterNode): string {
+export function roleOf(topology: Topology, { masterId, slotCount }: ClusterNode): Text {
   return masterId === undefined
     ? `a master with ${counted(slotCount, 'slot')}`
-    : `a replica of ${nameOfId(topology, masterId)}`;
+    : say`a replica of ${mention(nameOfId(topology, masterId))}`;
 }
 
 function knows({ view }: ClusterNode, { id }: ClusterNode): boolean {
   return view !== undefined && lineIn(view, id) !== undefined;
 }
 
-function otherRole(topology: Topology, node: ClusterNode, difference: string): TribError {
+function otherRole(topology: Topology, node: ClusterNode, difference: Text): TribError {
   const name = nameOfNode(node);
-  return new TribError('unsafe', `${name} is in the cluster as ${roleOf(topology, node)}, ${difference}.`, {
-    reason: 'already-member',
-    unchanged: true,
-    hint: say`To accept its role, leave out --replica and --master-id. To change it, remove the node first: ${advice`trib del-node ${formatAddress(topology.seed)} ${name}`}`,
-  });
+  return new TribError(
+    'unsafe',
+    say`${mention(name)} is in the cluster as ${roleOf(topology, node)}, ${difference}.`,
+    {
+      reason: 'already-member',
+      unchanged: true,
+      hint: say`To accept its role, leave out --replica and --master-id. To change it, remove the node first: ${advice`trib del-node ${formatAddress(topology.seed)} ${name}`}`,
+    },
+  );
 }

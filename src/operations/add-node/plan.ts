@@ -17,14 +17,16 @@ import {
 } from '../../cluster/model/topology.ts';
 import { homeFor } from '../../cluster/placement/replica-homes.ts';
 import { argumentFor, seedsOf } from '../../cluster/remedies/remedy.ts';
-import { advice, asState, type Hint, joinText, say, type Text } from '../../core/advice.ts';
+import { advice, asState, type Hint } from '../../core/advice.ts';
 import { counted } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
+import { say, type Text, withDetails } from '../../core/text.ts';
 import { refuseMixture, refuseUsed } from '../../plan/empty-node.ts';
 import { refuseNewMembers } from '../../plan/obstacles.ts';
 import { type AddNodePlan, defaultMoveOptions, PLAN_VERSION, refTo, type Step } from '../../plan/plan.ts';
 import { areClones, clonesFound } from '../../plan/same-ids.ts';
 import { replicateStep } from '../../plan/steps/replicate.ts';
+import { mention } from '../../protocol/text/addresses.ts';
 import type { NodeLine } from '../../protocol/text/nodes.ts';
 
 export interface AddNodeRequest {
@@ -81,7 +83,7 @@ function wayByNewNode(topology: Topology, node: ClusterNode): Text | undefined {
     return say`${seeds} is not part of a cluster. The new node comes first: ${advice`trib add-node ${seeds} ${name}`}`;
   // A repair without its address would give its slots to other masters, and it would then delete its keys.
   if (node.slotCount > 0 && knowsMembers(topology, node.view))
-    return say`${name} is a master that this cluster has forgotten. To bring it back with its keys: ${advice`trib fix ${seeds},${name}`}`;
+    return say`${mention(name)} is a master that this cluster has forgotten. To bring it back with its keys: ${advice`trib fix ${seeds},${name}`}`;
   return undefined;
 }
 
@@ -119,7 +121,7 @@ export function refuseJoiningNode(topology: Topology, joiningNode: JoiningNode, 
   refuseClone(topology, node);
   const member = nodeById(topology, node.id);
   if (member !== undefined) {
-    throw new TribError('unsafe', `[ERR] Node ${nameOfNode(node)} is already in this cluster.`, {
+    throw new TribError('unsafe', say`[ERR] Node ${mention(node)} is already in this cluster.`, {
       reason: 'already-member',
       node: nameOfNode(node),
       hint: waysForMember(topology, member, master),
@@ -141,7 +143,7 @@ function waysForMember(topology: Topology, member: ClusterNode, master: ClusterN
   const lines = [...replicasOf(topology, member.id).filter(isUp), member].map(
     (node) => advice`trib replicate ${seeds} ${argumentFor(node)} ${argumentFor(master)}`,
   );
-  return [state, joinText(['To make it a replica:', ...lines], '\n  ')];
+  return [state, withDetails('To make it a replica:', lines)];
 }
 
 /** True if the node has no role and no keys, and has met only members and the nodes that join with it. */
@@ -163,7 +165,7 @@ export function refuseLibraries({ node, libraries }: JoiningNode): void {
   if (libraries === 0) return;
   throw new TribError(
     'unsafe',
-    `[ERR] The new node already contains functions: ${nameOfNode(node)} has ${counted(libraries, 'library', 'libraries')}.`,
+    say`[ERR] The new node already contains functions: ${mention(node)} has ${counted(libraries, 'library', 'libraries')}.`,
     {
       reason: 'has-functions',
       node: nameOfNode(node),
@@ -199,11 +201,11 @@ export function masterFor(
   if (master === undefined || master.role !== 'master')
     throw new TribError('usage', `[ERR] No such master ID ${masterId}`, {
       hint: master?.masterId
-        ? `It is a replica. Its master is ${master.masterId} (${nameOfId(topology, master.masterId)}).`
+        ? say`It is a replica. Its master is ${master.masterId} (${mention(nameOfId(topology, master.masterId))}).`
         : say`To list the masters: ${advice`trib nodes ${seedsOf(topology)}`}`,
     });
   if (master.view !== undefined) return master;
-  throw new TribError('unsafe', `${nameOfNode(master)} does not answer, so it cannot take a replica.`, {
+  throw new TribError('unsafe', say`${mention(master)} does not answer, so it cannot take a replica.`, {
     reason: 'masters-unreachable',
     node: nameOfNode(master),
     hint: adviceAbout(topology, master),

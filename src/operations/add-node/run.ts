@@ -3,9 +3,10 @@
 import type { ClientPool } from '../../client/pool.ts';
 import { findProblems } from '../../cluster/findings/health.ts';
 import { isNewMaster, loads, missingFor } from '../../cluster/model/readiness.ts';
-import { mastersOf, nameOfNode, slotHolders, type Topology } from '../../cluster/model/topology.ts';
+import { mastersOf, slotHolders, type Topology } from '../../cluster/model/topology.ts';
 import type { Context } from '../../context/context.ts';
 import type { SeededOptions } from '../../context/options.ts';
+import { say, type Text } from '../../core/text.ts';
 import { resumeEarlier } from '../../engine/requests/resume-earlier.ts';
 import { nothingLeftOf, runRequest } from '../../engine/requests/run-request.ts';
 import { surveySettled } from '../../engine/settle.ts';
@@ -15,7 +16,7 @@ import { withContext } from '../../engine/with-context.ts';
 import { type TribEvent, unchanged } from '../../events/events.ts';
 import { isJoinedBy } from '../../plan/earlier/half-done.ts';
 import { refTo } from '../../plan/steps/step-kind.ts';
-import type { Address } from '../../protocol/text/addresses.ts';
+import { type Address, mention } from '../../protocol/text/addresses.ts';
 import { masterNamed, nodeNamed } from '../../survey/named-node.ts';
 import { survey } from '../../survey/survey.ts';
 import { surveyJoiningNode, withoutTraces } from './joining-node.ts';
@@ -54,11 +55,11 @@ export function addNode(options: AddNodeOptions): AsyncGenerator<TribEvent, void
 }
 
 /** The script that creates the cluster may still be running. */
-async function whyUnavailable(pool: ClientPool, { seeds }: AddNodeOptions): Promise<string[]> {
+async function whyUnavailable(pool: ClientPool, { seeds }: AddNodeOptions): Promise<Text[]> {
   const topology = await survey(pool, seeds);
   const nodes = topology.nodes.filter(({ slotCount, view }) => slotCount > 0 || !isNewMaster(view));
   return [...loads(mastersOf(topology)), ...missingFor('ok', { ...topology, nodes })].map(
-    (reason) => `${reason}.`,
+    (reason) => say`${reason}.`,
   );
 }
 
@@ -86,6 +87,6 @@ async function* add(
   const plan = rest ?? (earlier && nothingLeftOf(earlier));
   const request = { operation: 'add-node', node: refTo(node), ...asked } as const;
   if (plan !== undefined) return yield* runRequest({ ...start, plan, request }, context);
-  const state = `${nameOfNode(node)} is in the cluster already, as ${roleOf(topology, node)}.`;
+  const state = say`${mention(node)} is in the cluster already, as ${roleOf(topology, node)}.`;
   yield* unchanged('add-node', state, context.elapsedMs());
 }

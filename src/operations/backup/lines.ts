@@ -5,9 +5,10 @@ import { textWithAccess } from '../../cli/access/advised-access.ts';
 import type { Session } from '../../cli/session.ts';
 import type { EventOf, Output } from '../../cli/views/output.ts';
 import { notice } from '../../cli/views/terminal/text.ts';
-import { advice, say } from '../../core/advice.ts';
+import { advice } from '../../core/advice.ts';
 import { byteCount } from '../../core/byte-count.ts';
 import { counted } from '../../core/counted.ts';
+import { say } from '../../core/text.ts';
 import { NODES_FILE } from '../../plan/backup-manifest.ts';
 import { formatAddress, sameAddress } from '../../protocol/text/addresses.ts';
 

@@ -17,11 +17,12 @@ import { nameOfNode, slotHolders, slotOwners, type Topology } from '../../cluste
 import { memoryOf } from '../../cluster/settings/memory.ts';
 import type { Context } from '../../context/context.ts';
 import type { SeededOptions } from '../../context/options.ts';
-import { advice, hintText, joinText, orWithFlag, say } from '../../core/advice.ts';
+import { advice, hintText, orWithFlag } from '../../core/advice.ts';
 import { allOrStop } from '../../core/all-ended.ts';
 import { anySignal } from '../../core/any-signal.ts';
 import { counted } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
+import { distinctTexts, joinText, say, type Text, withDetails } from '../../core/text.ts';
 import { isDeclined } from '../../engine/approval.ts';
 import { surveySettled } from '../../engine/settle.ts';
 import { withContext } from '../../engine/with-context.ts';
@@ -36,6 +37,7 @@ import {
   serialiseNodes,
 } from '../../plan/backup-manifest.ts';
 import { formatRanges, SlotSet } from '../../protocol/slots/slot-set.ts';
+import { mention } from '../../protocol/text/addresses.ts';
 import { IsSentinel } from '../../survey/ask-node.ts';
 import { NotClustered } from '../../survey/outage.ts';
 
@@ -66,9 +68,9 @@ export function backup(options: BackupOptions): AsyncGenerator<TribEvent, void> 
     yield { type: 'checked', topology, findings };
     const losses = findings.filter(({ kind }) => kind === 'master-lost-data');
     if (losses.length > 0 && options.partial !== true) throw lostData(losses);
-    for (const { message } of losses) yield warning(`${message} ${savesPoorerCopy}`);
+    for (const { message } of losses) yield warning(say`${message} ${savesPoorerCopy}`);
     const { shards, missing } = await chooseSources(topology, pool, clock);
-    const reasons = [...missing.map(({ reason }) => `${reason}.`), ...whyNotWhole(topology)];
+    const reasons = [...missing.map(({ reason }) => say`${reason}.`), ...whyNotWhole(topology)];
     if (reasons.length > 0 && options.partial !== true) throw notWhole(reasons);
     const covered = SlotSet.fromRanges(shards.flatMap(({ master }) => master.slots));
     const finished = (outcome: Finished['outcome'], files: readonly BackupFile[]): Finished => ({
@@ -121,7 +123,7 @@ function refuseNonCluster(error: unknown): never {
 }
 
 /** Reasons why the files of all masters would not contain all data. */
-function whyNotWhole(topology: Topology): string[] {
+function whyNotWhole(topology: Topology): Text[] {
   const kinds: readonly Finding['kind'][] = [
     'uncovered-slots',
     'open-slots',
@@ -132,21 +134,17 @@ function whyNotWhole(topology: Topology): string[] {
   const matters = ({ kind, nodes }: Finding): boolean =>
     kinds.includes(kind) || (kind === 'unreachable' && nodes.some((id) => holders.has(id)));
   const obstacles = findProblems(topology).filter(matters);
-  return [...new Set(obstacles.map(({ message }) => message))];
+  return distinctTexts(obstacles.map(({ message }) => message));
 }
 
-function notWhole(reasons: readonly string[]): TribError {
-  return new TribError(
-    'unsafe',
-    say`The cluster cannot be saved completely:\n  ${joinText(reasons, '\n  ')}`,
-    {
-      reason: 'cluster-unhealthy',
-      hint: orWithFlag(
-        say`If slots are moving, wait until that ends. Otherwise see ${advice`trib check`}. To save only the available data, add --partial.`,
-        '--partial',
-      ),
-    },
-  );
+function notWhole(reasons: readonly Text[]): TribError {
+  return new TribError('unsafe', withDetails('The cluster cannot be saved completely:', reasons), {
+    reason: 'cluster-unhealthy',
+    hint: orWithFlag(
+      say`If slots are moving, wait until that ends. Otherwise see ${advice`trib check`}. To save only the available data, add --partial.`,
+      '--partial',
+    ),
+  });
 }
 
 /** A replica without a link sends no snapshot, so its copy cannot be saved instead. */
@@ -155,7 +153,7 @@ function lostData(losses: readonly Finding[]): TribError {
     losses.flatMap((loss) => loss.remedies ?? []),
     ' ',
   );
-  return new TribError('unsafe', [...losses.map(({ message }) => message), savesPoorerCopy].join(' '), {
+  return new TribError('unsafe', joinText([...losses.map(({ message }) => message), savesPoorerCopy], ' '), {
     reason: 'data-at-risk',
     hint: orWithFlag(
       say`Nothing was saved. ${remedies} To save only what the master has, add --partial.`,
@@ -171,10 +169,10 @@ async function saveShard(
 ): Promise<BackupFile> {
   let { master, from } = shard;
   const file = fileNameOf(master);
-  const warn = (message: string): void => emit(warning(message));
+  const warn = (message: Text): void => emit(warning(message));
   if (master.view === undefined)
     warn(
-      `${nameOfNode(master)} is unreachable, so it is unknown whether its replica ${nameOfNode(from)} has its latest writes.`,
+      say`${mention(master)} is unreachable, so it is unknown whether its replica ${mention(from)} has its latest writes.`,
     );
   const evictionPolicy = master.view && (await askPolicy(pool.at(master)));
   const startMs = clock.monotonicMs();
@@ -195,7 +193,7 @@ async function saveShard(
   // Only once more, because each snapshot costs a fork. A replica may have lost its master, or died.
   const saved = await download().catch((error: unknown) => {
     if (!(error instanceof ConnectionLost || error instanceof NotNow) || signal.aborted) throw error;
-    emit({ type: 'retrying', node: from.address, reason: error.message });
+    emit({ type: 'retrying', node: from.address, reason: error.text });
     if (master.view !== undefined) from = master;
     return download();
   });
@@ -203,7 +201,7 @@ async function saveShard(
   if (saved.warning !== undefined) warn(`${file}: ${saved.warning}`);
   if (saved.strayKeys !== undefined)
     warn(
-      `${nameOfNode(master)} has ${counted(saved.strayKeys, 'key')} of slots that it does not own. Clients do not see such keys, and trib restore leaves them out.`,
+      say`${mention(master)} has ${counted(saved.strayKeys, 'key')} of slots that it does not own. Clients do not see such keys, and trib restore leaves them out.`,
     );
   return {
     file,

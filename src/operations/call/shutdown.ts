@@ -3,10 +3,10 @@
 import { asFailure, ConnectionBroke, type Reply } from '../../client/command.ts';
 import { isRefused } from '../../client/dial.ts';
 import type { NodeClient } from '../../client/node-client.ts';
-import { say } from '../../core/advice.ts';
 import type { Clock } from '../../core/clock.ts';
 import { TribError } from '../../core/errors.ts';
 import { poll } from '../../core/poll.ts';
+import { say } from '../../core/text.ts';
 
 const evidenceMs = 2000;
 

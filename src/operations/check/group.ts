@@ -4,6 +4,7 @@ import { hasErrors } from '../../cluster/findings/health.ts';
 import { type Context, stillWaiting } from '../../context/context.ts';
 import { poll } from '../../core/poll.ts';
 import { withoutFullStop } from '../../core/sentence.ts';
+import type { Text } from '../../core/text.ts';
 import { finishedWithoutMoves, type TribEvent } from '../../events/events.ts';
 import type { Address } from '../../protocol/text/addresses.ts';
 import { findGroupProblems, mayPass } from '../../sentinel/health.ts';
@@ -35,7 +36,7 @@ export async function* checkGroup(
     pauseMs,
     until: ({ passing }, { count, elapsedMs }) =>
       passing.length === 0 || (count > 1 && elapsedMs >= settlesWithinMs),
-    onWait: ({ passing }) => stillWaiting(context, passing[0] as string, passing.length),
+    onWait: ({ passing }) => stillWaiting(context, passing[0] as Text, passing.length),
   });
   yield { type: 'group-checked', group, findings };
   yield finishedWithoutMoves('check', !hasErrors(findings), clock.monotonicMs() - startMs);

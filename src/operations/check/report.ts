@@ -3,9 +3,11 @@
 import { type Session, writeJson } from '../../cli/session.ts';
 import { eventLine } from '../../cli/views/data.ts';
 import { writeWarning } from '../../cli/views/marks.ts';
-import { inOrder, nameOfNode, slotHolders, type Topology } from '../../cluster/model/topology.ts';
+import { inOrder, slotHolders, type Topology } from '../../cluster/model/topology.ts';
 import { describeMigration, migrationsIn } from '../../cluster/slots/migrations.ts';
 import { asLines } from '../../core/render.ts';
+import { say, type Text } from '../../core/text.ts';
+import { mention } from '../../protocol/text/addresses.ts';
 import type { Group } from '../../sentinel/group.ts';
 import { IsSentinel } from '../../survey/ask-node.ts';
 import { surveyCluster } from './run.ts';
@@ -45,17 +47,17 @@ async function show<Subject>(
 /** For output that does not show the state of nodes. */
 export function warnOfSilentMasters(topology: Topology, session: Session): void {
   for (const node of slotHolders(topology).filter(({ view }) => view === undefined))
-    writeWarning(`Master ${nameOfNode(node)} does not answer.`, session);
+    writeWarning(say`Master ${mention(node)} does not answer.`, session);
 }
 
-export function lines(texts: readonly string[]): string {
+export function lines(texts: readonly Text[]): string {
   return asLines(texts);
 }
 
-/** Returns "" if no slots are migrating. */
-export function migrationLines(topology: Topology): string {
+/** Returns no lines if no slots are migrating. */
+export function migrationLines(topology: Topology): Text[] {
   const migrations = migrationsIn(topology) ?? [];
   return migrations.length === 0
-    ? ''
-    : `\n${lines(migrations.map((migration) => describeMigration(topology, migration)))}`;
+    ? []
+    : ['', ...migrations.map((migration) => describeMigration(topology, migration))];
 }

@@ -8,6 +8,8 @@ import { seedsOf } from '../../cluster/remedies/remedy.ts';
 import { answeringMasters } from '../../cluster/slots/slot-facts.ts';
 import { advice, type Remedy } from '../../core/advice.ts';
 import { groupBy, minBy } from '../../core/collections.ts';
+import { say } from '../../core/text.ts';
+import { mention } from '../../protocol/text/addresses.ts';
 import { hasTrait } from '../../protocol/text/releases.ts';
 import { serverHas, versionFrom } from '../../protocol/text/server-replies.ts';
 
@@ -40,7 +42,7 @@ function describeSlotless(node: ClusterNode, holder: ClusterNode, topology: Topo
   const [name, master] = [nameOfNode(node), nameOfNode(holder)];
   const command = advice`trib replicate ${seedsOf(topology)} ${name} ${master}`;
   const remedies: Remedy[] = [{ action: 'run', text: 'Make it a replica', command }];
-  const message = `${name} is a master without slots in the shard of ${master}, so CLUSTER SHARDS gives clients two masters for these slots.`;
+  const message = say`${mention(name)} is a master without slots in the shard of ${mention(master)}, so CLUSTER SHARDS gives clients two masters for these slots.`;
   return { ...finding('shared-shard-id', 'warning', message, [node, holder]), remedies, cure: remedies };
 }
 
@@ -53,7 +55,7 @@ function describe(masters: readonly ClusterNode[], topology: Topology): Finding 
   const remedies: Remedy[] = [
     {
       action: 'run',
-      text: `Remove ${name}, which gives it a new shard ID`,
+      text: say`Remove ${mention(name)}, which gives it a new shard ID`,
       command: advice`trib del-node ${seedsOf(topology)} ${name} --drain`,
     },
     { action: 'run', text: 'Add it again', command: advice`trib add-node ${name} ${seed}` },
@@ -63,7 +65,7 @@ function describe(masters: readonly ClusterNode[], topology: Topology): Finding 
       command: advice`trib rebalance ${seed} --use-empty-masters`,
     },
   ];
-  const message = `The masters ${listNodes(masters)} have the same shard ID, so clients that use CLUSTER SHARDS do not find all slots.`;
+  const message = say`The masters ${listNodes(masters)} have the same shard ID, so clients that use CLUSTER SHARDS do not find all slots.`;
   return {
     ...finding('shared-shard-id', 'warning', message, masters),
     remedies,

@@ -18,7 +18,8 @@ import { inspect, seedsOf } from '../../cluster/remedies/remedy.ts';
 import { advice } from '../../core/advice.ts';
 import { filterAsync } from '../../core/collections.ts';
 import { shortList } from '../../core/short-list.ts';
-import { type Address, formatAddress, sameAddress } from '../../protocol/text/addresses.ts';
+import { joinText, say } from '../../core/text.ts';
+import { type Address, formatAddress, mention, sameAddress } from '../../protocol/text/addresses.ts';
 import { runIdOf } from '../../protocol/text/history.ts';
 
 /** An announced address may lead nowhere from this machine, which must not hold up a check for long. */
@@ -50,11 +51,11 @@ export async function twinFindings(
     );
     // A node that has restarted since the survey has another run ID too.
     if (twins.length === 0 || (await runIdAt(view.id, view.address, pool)) !== view.runId) return [];
-    return { id: view.id, names: [view.address, ...twins].map(formatAddress).join(' and ') };
+    return { id: view.id, names: joinText([view.address, ...twins].map(mention), ' and ') };
   };
   const pairs = (await Promise.all(views.map(twinsOf)).finally(() => direct.close())).flat();
   if (pairs.length === 0) return [];
-  const message = `Servers run with the same node ID, so one was started from a copy of the other's files, and clients may be sent to it: ${shortList(
+  const message = say`Servers run with the same node ID, so one was started from a copy of the other's files, and clients may be sent to it: ${shortList(
     pairs.map(({ names }) => names),
     '; ',
   )}.`;

@@ -1,9 +1,11 @@
 /** The tables of `trib clients`. Pipes get bytes as plain numbers. */
+
 import type { Session } from '../../cli/session.ts';
 import { moreRows, noRows, shortened, tableOf } from '../../cli/views/report.ts';
 import type { Column } from '../../cli/views/terminal/columns.ts';
 import { byteCount } from '../../core/byte-count.ts';
 import type { ClientSum, ClientsReport, NodeClients } from '../../plan/load-reports.ts';
+import { mention } from '../../protocol/text/addresses.ts';
 
 const maxRows = { groups: 12, nodes: 6 };
 /** More than any ordinary reply. */
@@ -42,7 +44,7 @@ function ofGroups(rows: readonly ClientSum[], session: Session): Column[] {
     { head: 'BLOCKED', align: 'right', spare: 2, cells: rows.map(({ blocked }) => String(blocked)) },
     buffersOf(rows, session),
     { head: 'COMMAND', spare: 3, cells: rows.map(({ command }) => command) },
-    { head: 'NODE', cells: rows.map(({ node }) => node) },
+    { head: 'NODE', cells: rows.map(({ node }) => mention(node)) },
   ];
 }
 
@@ -50,7 +52,7 @@ function ofNodes(rows: readonly NodeClients[], session: Session): Column[] {
   const share = ({ connections, maxClients }: NodeClients): string =>
     maxClients === null ? '' : `${Math.round((100 * connections) / maxClients)}%`;
   return [
-    { head: 'NODE', cells: rows.map(({ node }) => node) },
+    { head: 'NODE', cells: rows.map(({ node }) => mention(node)) },
     { head: 'CONNECTIONS', align: 'right', cells: rows.map(({ connections }) => String(connections)) },
     { head: 'MAXCLIENTS', align: 'right', cells: rows.map(({ maxClients }) => String(maxClients ?? '')) },
     { head: 'SHARE', align: 'right', cells: rows.map(share) },

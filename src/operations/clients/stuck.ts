@@ -1,12 +1,12 @@
 /** Names the clients that do not read their replies, on servers whose figures would hide them. Pure. */
 
 import type { ClusterNode } from '../../cluster/model/topology.ts';
-import { nameOfNode } from '../../cluster/model/topology.ts';
 import { redisCli } from '../../cluster/remedies/remedy.ts';
 import { isNearLimit, memoryOf } from '../../cluster/settings/memory.ts';
-import { joinText, say, type Text } from '../../core/advice.ts';
 import { counted } from '../../core/counted.ts';
 import { escapeKey } from '../../core/escape.ts';
+import { joinText, say, type Text } from '../../core/text.ts';
+import { mention } from '../../protocol/text/addresses.ts';
 import type { ListedClient } from '../../protocol/text/client-list.ts';
 import type { InfoFields } from '../../protocol/text/info.ts';
 import { serverHasBug } from '../../protocol/text/server-bugs.ts';
@@ -33,6 +33,6 @@ export function stuckReaders(
     const who = escapeKey(name === '' ? address : `${name} at ${address}`);
     return say`To close ${who}, idle for ${idleSeconds} s: ${redisCli(node, 'client', 'kill', 'id', id)}`;
   });
-  const message = `${nameOfNode(node)} has ${counted(stuck.length, 'client')} with unread replies. On ${brandedVersion(info)}, these can take far more memory than BUFFERS shows.`;
+  const message = say`${mention(node)} has ${counted(stuck.length, 'client')} with unread replies. On ${brandedVersion(info)}, these can take far more memory than BUFFERS shows.`;
   return [joinText([message, ...steps])];
 }

@@ -1,10 +1,11 @@
 /** Output of `trib config`. */
+
 import type { EventLines, Output } from '../../cli/views/output.ts';
 import { refusalLines, stop, verdictLines } from '../../cli/views/setup-lines.ts';
 import { nodeById } from '../../cluster/model/topology.ts';
 import { counted } from '../../core/counted.ts';
-import { nameOfRef } from '../../plan/plan.ts';
 import { type SetConfig, shownValue } from '../../plan/steps/set-config.ts';
+import { mention } from '../../protocol/text/addresses.ts';
 
 const on: EventLines = {
   'settings-compared': (event, session) => [
@@ -27,7 +28,7 @@ export const output: Output = {
       return {
         heading: `Set ${name} on ${counted(targets.length, 'node')}`,
         table: [
-          { head: 'node', cells: targets.map(({ node }) => nameOfRef(node)) },
+          { head: 'node', cells: targets.map(({ node }) => mention(node)) },
           {
             head: 'role',
             cells: targets.map(({ node }) => nodeById(topology, node.id)?.role ?? ''),

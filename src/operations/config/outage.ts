@@ -1,8 +1,8 @@
 /** How `trib config` and `trib acl` treat nodes that are down or refuse the login. */
 
 import { type ClusterNode, namesOf } from '../../cluster/model/topology.ts';
-import { say, type Text } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
+import { say, type Text } from '../../core/text.ts';
 import { type TribEvent, warning } from '../../events/events.ts';
 
 export interface OutageOptions {
@@ -14,7 +14,7 @@ export interface OutageOptions {
 export function refuseDenied(nodes: readonly ClusterNode[]): void {
   const denied = nodes.filter(({ refusal }) => refusal === 'denied');
   if (denied.length === 0) return;
-  throw new TribError('auth', `The login that other nodes accept is refused by ${namesOf(denied)}.`, {
+  throw new TribError('auth', say`The login that other nodes accept is refused by ${namesOf(denied)}.`, {
     hint: 'A node that has lost its users gets them with trib acl sync. If it has an earlier requirepass, log in with that, and set the present one with trib config set.',
   });
 }

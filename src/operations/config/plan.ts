@@ -4,9 +4,10 @@ import { namesOf, nodeById, type Topology } from '../../cluster/model/topology.t
 import { seedsOf } from '../../cluster/remedies/remedy.ts';
 import { type Setup, settingOf } from '../../cluster/settings/setup.ts';
 import { namesIn } from '../../cluster/settings/setup-diff.ts';
-import { advice, say } from '../../core/advice.ts';
+import { advice } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
 import { suggestionFor } from '../../core/suggest.ts';
+import { say } from '../../core/text.ts';
 import { type PlainPlan, plainPlan } from '../../plan/plan.ts';
 import {
   belongsToOneNode,
@@ -79,5 +80,6 @@ function refuseName(name: string, setups: readonly Setup[], topology: Topology):
         ? say`If all nodes use the same path, this sets it and reloads their certificates: ${advice`trib call ${seedsOf(topology)} config set ${name} FILE`}`
         : undefined,
     });
-  if (lacking.length > 0) throw new TribError('usage', `There is no setting ${name} on ${namesOf(lacking)}.`);
+  if (lacking.length > 0)
+    throw new TribError('usage', say`There is no setting ${name} on ${namesOf(lacking)}.`);
 }

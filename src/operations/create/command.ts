@@ -22,7 +22,14 @@ import type { Layout } from '../../cluster/placement/layout.ts';
 import { fewestMasters, masterCount } from '../../cluster/placement/new-cluster.ts';
 import { counted } from '../../core/counted.ts';
 import { messageOf, TribError } from '../../core/errors.ts';
-import { type Endpoint, formatAddress, parseAddress, parseEndpoints } from '../../protocol/text/addresses.ts';
+import { say } from '../../core/text.ts';
+import {
+  type Endpoint,
+  formatAddress,
+  mention,
+  parseAddress,
+  parseEndpoints,
+} from '../../protocol/text/addresses.ts';
 import { isTopologyFile, layoutIn } from '../topology/file.ts';
 import { createOutput } from '../topology/lines.ts';
 import { createFrom } from '../topology/run.ts';
@@ -128,7 +135,7 @@ export class Create extends TribCommand {
       port,
     }));
     const twice = nodes.map(formatAddress).find((name, at, names) => names.indexOf(name) < at);
-    if (twice !== undefined) throw new TribError('usage', `${twice} was given more than once.`);
+    if (twice !== undefined) throw new TribError('usage', say`${mention(twice)} was given more than once.`);
     if (session.dialect !== undefined)
       options.allowFewMasters ||= await acceptsFewMasters(nodes.length, flags, asker);
     const replicas = flags.replicas ?? (this.mayAsk(flags) ? await askForReplicas(nodes.length) : 0);
@@ -147,7 +154,10 @@ function layoutFor(file: string, { replicas, rejoin }: Flags): Promise<Layout> {
   if (rejoin !== undefined)
     throw new TribError('usage', '--rejoin does not work with a topology file. List the nodes instead.');
   if (replicas === undefined) return layoutIn(file);
-  throw new TribError('usage', `--replicas does not work with a topology file. Set "replicas" in ${file}.`);
+  throw new TribError(
+    'usage',
+    say`--replicas does not work with a topology file. Set "replicas" in ${file}.`,
+  );
 }
 
 function asRedisCli(question: string): string {

@@ -8,13 +8,14 @@ import type { Context } from '../../context/context.ts';
 import type { ZonedOptions } from '../../context/options.ts';
 import { filterAsync } from '../../core/collections.ts';
 import { TribError } from '../../core/errors.ts';
+import { joinText, say } from '../../core/text.ts';
 import { checkCreated } from '../../engine/requests/created.ts';
 import { runPlan } from '../../engine/run-plan.ts';
 import type { WaitForNodesOptions } from '../../engine/wait-for-nodes.ts';
 import { type TribEvent, warning } from '../../events/events.ts';
 import type { CreatePlan } from '../../plan/plan.ts';
 import { stepsOf } from '../../plan/steps/kinds.ts';
-import { formatAddress } from '../../protocol/text/addresses.ts';
+import { formatAddress, mention } from '../../protocol/text/addresses.ts';
 import { askReplicaQuota } from '../../survey/ask-settings.ts';
 
 /** The context of a creation also carries the zones of the topology file, if there is one. */
@@ -31,7 +32,7 @@ export async function* runCreatePlan(
   const unwritable = await tooFewReplicas(context.pool, plan);
   if (unwritable.length > 0)
     yield warning(
-      `Masters with fewer replicas than min-replicas-to-write will refuse every write (NOREPLICAS): ${unwritable.join(', ')}. Add replicas with trib add-node --replica, or lower that setting.`,
+      say`Masters with fewer replicas than min-replicas-to-write will refuse every write (NOREPLICAS): ${joinText(unwritable.map(mention), ', ')}. Add replicas with trib add-node --replica, or lower that setting.`,
     );
   const finished = yield* runPlan(plan, withZones(topology, context.options.zones), context);
   yield finished.outcome === 'done' ? yield* checkCreated(plan, finished, context) : finished;
@@ -46,7 +47,7 @@ async function refuseOpenNodes(pool: ClientPool, { nodes }: Topology): Promise<v
   if (open.length === 0 || open.length === nodes.length) return;
   throw new TribError(
     'unsafe',
-    `Only some nodes have a password, so anybody could read the keys on ${listNodes(open)}.`,
+    say`Only some nodes have a password, so anybody could read the keys on ${listNodes(open)}.`,
     {
       reason: 'data-at-risk',
       hint: 'Give every node the same requirepass and masterauth.',

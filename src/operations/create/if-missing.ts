@@ -16,6 +16,7 @@ import { counted } from '../../core/counted.ts';
 import { formatDuration } from '../../core/duration.ts';
 import { Interrupted, TribError } from '../../core/errors.ts';
 import { withoutFullStop } from '../../core/sentence.ts';
+import { distinctTexts, say, type Text } from '../../core/text.ts';
 import { DataWait, joinLimit } from '../../data-wait/wait.ts';
 import { lackingReplicas } from '../../engine/requests/created.ts';
 import { inTurn } from '../../engine/take-turns.ts';
@@ -47,7 +48,7 @@ interface Missing extends Wanted {
 
 /** Why the cluster is not ready. */
 interface Obstacles {
-  readonly reasons: readonly string[];
+  readonly reasons: readonly Text[];
   readonly cluster?: Topology;
   /** A repair has just ended. */
   readonly hasChanged?: boolean;
@@ -66,7 +67,7 @@ export async function* createIfMissing(
   for (let wait: DataWait | undefined, repairs = 0; ; await delay(clock, pauseMs)) {
     if (wait !== undefined && context.signal.aborted) throw new Interrupted();
     const apart = await surveyGiven(wanted.addresses, context).catch((error: unknown) => {
-      throw error instanceof NotNow ? inUse({ reasons: [error.message] }, joinTimeoutMs, repairs > 0) : error;
+      throw error instanceof NotNow ? inUse({ reasons: [error.text] }, joinTimeoutMs, repairs > 0) : error;
     });
     const { nodes } = apart;
     const isFirst = wait === undefined && repairs === 0;
@@ -78,7 +79,7 @@ export async function* createIfMissing(
     if (obstacles === undefined) return;
     if (obstacles.hasChanged === true && ++repairs <= maxRepairs) continue;
     const [example = ''] = obstacles.reasons;
-    if (wait === undefined) yield note(`Waiting for the cluster: ${withoutFullStop(example)}.`);
+    if (wait === undefined) yield note(say`Waiting for the cluster: ${withoutFullStop(example)}.`);
     wait ??= new DataWait(context, joinLimit(context), () => nodes.map((node) => ({ node })));
     if (await wait.isOverdue()) throw inUse(obstacles, joinTimeoutMs, repairs > 0);
     if (!wait.showProgress()) yield { type: 'waiting', missing: obstacles.reasons.length, example };
@@ -188,6 +189,6 @@ function inUse({ reasons, cluster }: Obstacles, waitedMs: number, hasRepaired: b
   const advice = cluster === undefined ? [] : explainInParts(cluster, findProblems(cluster));
   const next =
     advice.length === 0 ? withFlag('To wait longer, raise --join-timeout.', '--join-timeout') : advice;
-  const { code, text } = notReady(heading, [...new Set(reasons)]);
+  const { code, text } = notReady(heading, distinctTexts(reasons));
   return new TribError(code, text, { unchanged: !hasRepaired, hint: next });
 }

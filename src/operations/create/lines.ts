@@ -7,17 +7,11 @@ import { countSlots, nodeById, type Topology } from '../../cluster/model/topolog
 import { nameOfPlace } from '../../cluster/placement/master-spread.ts';
 import { counted } from '../../core/counted.ts';
 import { foreign } from '../../core/secrets.ts';
-import {
-  type AssignSlots,
-  type CreatePlan,
-  nameOfRef,
-  type Plan,
-  type Replicate,
-  type Step,
-} from '../../plan/plan.ts';
+import { say, type Text } from '../../core/text.ts';
+import type { AssignSlots, CreatePlan, Plan, Replicate, Step } from '../../plan/plan.ts';
 import { describeStep, stepsOf } from '../../plan/steps/kinds.ts';
 import type { NodeRef } from '../../plan/steps/step-kind.ts';
-import { formatAddress } from '../../protocol/text/addresses.ts';
+import { formatAddress, mention } from '../../protocol/text/addresses.ts';
 
 export const output: Output<CreatePlan> = {
   pipe: { planned, stepStarted },
@@ -36,11 +30,11 @@ export const rejoinOutput: Output = {
   },
 };
 
-function planned(plan: Plan, topology: Topology): string[] {
+function planned(plan: Plan, topology: Topology): Text[] {
   const assigned = stepsOf(plan.steps, 'assign-slots');
   const replicas = stepsOf(plan.steps, 'replicate');
   const lines = [
-    ...stepsOf(plan.steps, 'wipe').map((step) => `>>> The plan will first ${describeStep(step)}`),
+    ...stepsOf(plan.steps, 'wipe').map((step) => say`>>> The plan will first ${describeStep(step)}`),
     `>>> Performing hash slots allocation on ${topology.nodes.length} nodes...`,
     ...assigned.map(
       ({ slots: [range] }, index) => `Master[${index}] -> Slots ${range?.first} - ${range?.last}`,
@@ -103,9 +97,9 @@ const wipeWarning =
 export function preview(plan: CreatePlan, topology: Topology): Preview {
   const assigned = stepsOf(plan.steps, 'assign-slots');
   const following = stepsOf(plan.steps, 'replicate');
-  const cellsOf = (ref: NodeRef): string[] => {
+  const cellsOf = (ref: NodeRef): Text[] => {
     const node = nodeById(topology, ref.id);
-    return [nameOfRef(ref), node === undefined ? '' : nameOfPlace(node, 'zone')];
+    return [mention(ref), node === undefined ? '' : nameOfPlace(node, 'zone')];
   };
   const rows = assigned.flatMap(({ node, slots }) => {
     const replicas = following
@@ -118,7 +112,7 @@ export function preview(plan: CreatePlan, topology: Topology): Preview {
       ...replicas.slice(1).map((cells) => ['', '', '', '', ...cells]),
     ];
   });
-  const cellsAt = (column: number): string[] => rows.map((row) => row[column] ?? '');
+  const cellsAt = (column: number): Text[] => rows.map((row) => row[column] ?? '');
   const zonesAt = (column: number) =>
     cellsAt(column).some(Boolean) ? [{ head: 'zone', cells: cellsAt(column) }] : [];
   const replicas = following.length === 0 ? '' : ` and ${counted(following.length, 'replica')}`;

@@ -2,7 +2,8 @@
 
 import { lineWithAccess } from '../../cli/access/advised-access.ts';
 import type { Session } from '../../cli/session.ts';
-import { type AdvisedCommand, advice } from '../../core/advice.ts';
+import { advice } from '../../core/advice.ts';
+import type { AdvisedCommand } from '../../core/text.ts';
 import type { TribEvent } from '../../events/events.ts';
 import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
 

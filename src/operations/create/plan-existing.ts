@@ -17,13 +17,14 @@ import {
   type Topology,
   viewsOf,
 } from '../../cluster/model/topology.ts';
-import { advice, say, type Text } from '../../core/advice.ts';
+import { advice } from '../../core/advice.ts';
 import { counted } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
 import type { Reason } from '../../core/reasons.ts';
 import { withoutFullStop } from '../../core/sentence.ts';
+import { say, type Text } from '../../core/text.ts';
 import { SLOT_COUNT } from '../../protocol/slots/key-slot.ts';
-import { formatAddress } from '../../protocol/text/addresses.ts';
+import { formatAddress, mention } from '../../protocol/text/addresses.ts';
 import type { CreateRequest } from './plan.ts';
 
 /** True for separate nodes of which none has all slots. */
@@ -36,7 +37,7 @@ export function haveNoCluster(given: readonly ClusterNode[], cluster: Topology):
 export function refuseBroken(given: readonly ClusterNode[], cluster: Topology, hasRepaired: boolean): void {
   const seed = formatAddress(cluster.seed);
   const findings = findProblems(cluster);
-  const refusal = (reason: Reason, message: string, ...advice: Text[]): TribError =>
+  const refusal = (reason: Reason, message: Text, ...advice: Text[]): TribError =>
     new TribError('unsafe', message, {
       reason,
       unchanged: !hasRepaired,
@@ -48,18 +49,21 @@ export function refuseBroken(given: readonly ClusterNode[], cluster: Topology, h
   if (outside.length > 0)
     throw refusal(
       'refused',
-      `The cluster of ${seed} exists, but without ${namesOf(outside)}.`,
+      say`The cluster of ${mention(seed)} exists, but without ${namesOf(outside)}.`,
       ...outside.map((node) => adviceFor(node, seed)),
     );
   if (findings.some(({ kind }) => kind === 'master-lost-data'))
-    throw refusal('cluster-unhealthy', `The cluster of ${seed} exists, but a master has lost its data.`);
+    throw refusal(
+      'cluster-unhealthy',
+      say`The cluster of ${mention(seed)} exists, but a master has lost its data.`,
+    );
 }
 
 function adviceFor(node: ClusterNode, seed: string): Text {
   const name = nameOfNode(node);
   if (isAlone(node) && node.slotCount === 0 && node.view?.keyCount === 0)
-    return say`${name} is empty. Leave it out, or add it once all slots are served: ${advice`trib add-node ${name} ${seed} --replica --if-not-exists`}`;
-  return say`${name} has keys or belongs to another cluster, and trib does not merge clusters. See: ${advice`trib check ${name}`}`;
+    return say`${mention(name)} is empty. Leave it out, or add it once all slots are served: ${advice`trib add-node ${name} ${seed} --replica --if-not-exists`}`;
+  return say`${mention(name)} has keys or belongs to another cluster, and trib does not merge clusters. See: ${advice`trib check ${name}`}`;
 }
 
 /** Why the cluster cannot be used yet, a sentence each without a full stop. Slots may be moving. */
@@ -67,7 +71,7 @@ export function whyNotReady(
   given: readonly ClusterNode[],
   cluster: Topology,
   request: CreateRequest,
-): string[] {
+): Text[] {
   const mustServe = request.serveAtOnce === true || request.waitServing;
   return [
     ...(mustServe ? missingFor('ok', cluster) : []),
@@ -75,7 +79,7 @@ export function whyNotReady(
     ...given.flatMap((node) => {
       if (!request.waitServing || node.masterId === undefined) return [];
       const reason = whyBehind(node.view, node.masterId, undefined);
-      return reason === undefined ? [] : [`replica ${nameOfNode(node)} is not ready: ${reason}`];
+      return reason === undefined ? [] : [say`replica ${mention(node)} is not ready: ${reason}`];
     }),
     ...findProblems(cluster)
       .filter(({ kind }) => kind === 'split-brain' || kind === 'two-clusters')
@@ -84,16 +88,16 @@ export function whyNotReady(
   ];
 }
 
-function whyApart(node: ClusterNode, given: readonly ClusterNode[]): string | undefined {
+function whyApart(node: ClusterNode, given: readonly ClusterNode[]): Text | undefined {
   const { view } = node;
-  const name = nameOfNode(node);
-  if (view === undefined) return `${name} does not answer`;
+  const name = mention(node);
+  if (view === undefined) return say`${name} does not answer`;
   const [missing] = missingLinks(view, node, given);
   if (missing !== undefined) return describeLink(missing);
   const misjudged = given.find((other) => lineIn(view, other.id)?.masterId !== other.masterId);
-  if (misjudged !== undefined) return `${name} does not know the role of ${nameOfNode(misjudged)}`;
+  if (misjudged !== undefined) return say`${name} does not know the role of ${mention(misjudged)}`;
   const unassigned = SLOT_COUNT - countSlots(view.lines.flatMap(({ slots }) => slots));
-  return unassigned > 0 ? `${name} knows no master for ${counted(unassigned, 'slot')}` : undefined;
+  return unassigned > 0 ? say`${name} knows no master for ${counted(unassigned, 'slot')}` : undefined;
 }
 
 /**
@@ -103,7 +107,7 @@ function whyApart(node: ClusterNode, given: readonly ClusterNode[]): string | un
 export function remarksOn(cluster: Topology, { replicas }: CreateRequest): Text[] {
   const seed = formatAddress(cluster.seed);
   if (replicas > 0 && cluster.nodes.every(({ role }) => role === 'master'))
-    throw new TribError('unsafe', `The cluster of ${seed} exists, but it has no replicas.`, {
+    throw new TribError('unsafe', say`The cluster of ${mention(seed)} exists, but it has no replicas.`, {
       reason: 'too-few-nodes',
       unchanged: true,
       hint: say`Ask for 0 replicas, or add some: ${advice`trib add-node NEW_HOST:PORT ${seed} --replica --if-not-exists`}`,
@@ -113,7 +117,7 @@ export function remarksOn(cluster: Topology, { replicas }: CreateRequest): Text[
   return [
     ...(short.length === 0
       ? []
-      : [`Masters with fewer than ${counted(replicas, 'replica')}: ${namesOf(short)}.`]),
+      : [say`Masters with fewer than ${counted(replicas, 'replica')}: ${namesOf(short)}.`]),
     ...(silent.length === 0
       ? []
       : [say`Members that do not answer: ${namesOf(silent)}. See: ${advice`trib check ${seed}`}`]),

@@ -26,10 +26,12 @@ import { findSides, rivalry } from '../../cluster/outages/sides.ts';
 import { homeFor } from '../../cluster/placement/replica-homes.ts';
 import { choicesBeside } from '../../cluster/remedies/by-fix.ts';
 import { seedsOf } from '../../cluster/remedies/remedy.ts';
-import { advice, say } from '../../core/advice.ts';
+import { advice } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
+import { joinText, say } from '../../core/text.ts';
 import { type Plan, plainPlan, refTo } from '../../plan/plan.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
+import { mention } from '../../protocol/text/addresses.ts';
 import { planRestOfAddNode } from '../add-node/plan-rest.ts';
 import { leavingSteps } from '../del-node/plan.ts';
 
@@ -65,7 +67,7 @@ function refuseOverwriting(cluster: Topology): void {
     if (successor !== undefined)
       throw new TribError(
         'unsafe',
-        `${nameOfNode(master)} may have the only copy of its keys: the node that has replaced it, ${successor.id.slice(0, 8)}, does not answer.`,
+        say`${mention(master)} may have the only copy of its keys: the node that has replaced it, ${successor.id.slice(0, 8)}, does not answer.`,
         {
           reason: 'data-at-risk',
           node: nameOfNode(master),
@@ -77,10 +79,17 @@ function refuseOverwriting(cluster: Topology): void {
   if (rival !== undefined) throw rivalry(rival, seeds);
   const ahead = replicasAhead(cluster);
   if (ahead.length > 0)
-    throw new TribError('unsafe', ahead.map(({ message }) => message).join(' '), {
-      reason: 'data-at-risk',
-      hint: choicesBeside(cluster, planRecovery(cluster), ahead),
-    });
+    throw new TribError(
+      'unsafe',
+      joinText(
+        ahead.map(({ message }) => message),
+        ' ',
+      ),
+      {
+        reason: 'data-at-risk',
+        hint: choicesBeside(cluster, planRecovery(cluster), ahead),
+      },
+    );
 }
 
 /** Undefined unless members have to meet again, and all shards have their master then. Throws a TribError ("unsafe"). */

@@ -8,22 +8,14 @@ import type { ClusterNode, Topology } from '../../cluster/model/topology.ts';
 import { mastersOf, nameOfNode, namesOf, slotOwners, viewsOf } from '../../cluster/model/topology.ts';
 import { keysOf } from '../../cluster/outages/copies.ts';
 import { redisCli, seedsOf } from '../../cluster/remedies/remedy.ts';
-import {
-  type AdvisedCommand,
-  advice,
-  asAlternative,
-  joinText,
-  type Remedy,
-  say,
-  type Text,
-} from '../../core/advice.ts';
+import { advice, asAlternative, type Remedy } from '../../core/advice.ts';
 import { counted } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
+import { type AdvisedCommand, detail, joinText, say, type Text, withDetails } from '../../core/text.ts';
 import { describeUse } from '../../plan/empty-node.ts';
 import { keysByNode } from '../../plan/steps/wipe.ts';
 import { SLOT_COUNT } from '../../protocol/slots/key-slot.ts';
-import type { Address } from '../../protocol/text/addresses.ts';
-import { formatAddress, sameAddress } from '../../protocol/text/addresses.ts';
+import { type Address, formatAddress, mention, sameAddress } from '../../protocol/text/addresses.ts';
 import type { Cast, CreateRequest } from './plan.ts';
 import { knowEachOther, restOf } from './plan-rest.ts';
 
@@ -44,7 +36,7 @@ export function nodesAt(addresses: readonly Address[], { nodes }: Topology): Clu
   );
 }
 
-type Explanation = readonly [cause: string, ...steps: (Text | Remedy)[]];
+type Explanation = readonly [cause: Text, ...steps: (Text | Remedy)[]];
 
 /** `topology`: the views of the given nodes. Throws a TribError ("unsafe") unless all are empty. */
 export function refuseAnyUsed(topology: Topology, wanted: Wanted): void {
@@ -62,7 +54,7 @@ export function refuseOtherMembers(topology: Topology, wanted: Wanted, isReset =
   );
   const [member] = members;
   if (member === undefined) return;
-  const cause = `It is a member of a cluster with nodes that you have not named: ${namesOf(others)}.`;
+  const cause = say`It is a member of a cluster with nodes that you have not named: ${namesOf(others)}.`;
   const peer = others.find(({ id }) => {
     const line = settledLineIn(member.view, id);
     return line?.linkState === 'connected' && !isFailing(line);
@@ -102,7 +94,7 @@ function leaveDeadCluster(
   return [
     joinText([
       'It does not reach them. If they are gone for good, make the named nodes forget them:',
-      ...members.map((node) => say`  ${redisCli(node, 'cluster', 'reset')}`),
+      ...members.map((node) => detail(redisCli(node, 'cluster', 'reset'))),
     ]),
     say`Then create the cluster: ${createLine(wanted, '--reset')}`,
   ];
@@ -143,7 +135,8 @@ function explainUse(topology: Topology, wanted: Wanted): Explanation {
     return [...growAround(single, nodes, wanted), orStartOver];
   const member = loaded.find((node) => !isAlone(node) || node.slotCount === SLOT_COUNT);
   if (member !== undefined) return [...keepCluster(member, topology, wanted), orStartOver];
-  if (loaded.length > 0) return [`An earlier use has left ${keysByNode(viewsOf(topology))}.`, startOver];
+  if (loaded.length > 0)
+    return [say`An earlier use has left ${keysByNode(viewsOf(topology)) ?? 'keys'}.`, startOver];
   return ['An earlier use has left slots or roles that do not fit this cluster.', startOver];
 }
 
@@ -172,8 +165,8 @@ function growAround(
       : [advice`trib apply ${file}`];
   const lines = [...(single.slotCount < SLOT_COUNT ? [advice`trib fix ${seed}`] : []), ...growth];
   return [
-    `${seed} has ${counted(keysOf(single), 'key')} and knows no other node, like a former single server.`,
-    joinText(['To keep these keys, build the cluster around it:', ...lines], '\n  '),
+    say`${mention(seed)} has ${counted(keysOf(single), 'key')} and knows no other node, like a former single server.`,
+    withDetails('To keep these keys, build the cluster around it:', lines),
   ];
 }
 
@@ -182,7 +175,7 @@ function keepCluster(member: ClusterNode, topology: Topology, { addresses, file 
   const nodes = nodesAt(addresses, topology);
   const seed = nameOfNode(member);
   const outside = nodes.filter((node) => node !== member && !settledLineIn(member.view, node.id));
-  const cause = `${seed} belongs to a cluster that has keys${outside.length === 0 ? '' : `, and lacks ${namesOf(outside)}`}.`;
+  const cause = say`${mention(seed)} belongs to a cluster that has keys${outside.length === 0 ? '' : say`, and lacks ${namesOf(outside)}`}.`;
   const repairs = outside.length === 0 ? repairsOf(topology, addresses) : [];
   if (repairs.length > 0) return [cause, ...repairs];
   if (outside.length === 0 || outside.some(describeUse)) {
@@ -191,8 +184,8 @@ function keepCluster(member: ClusterNode, topology: Topology, { addresses, file 
     return [cause, say`To see it: ${advice`trib check ${[member, ...forgotten].map(nameOfNode).join()}`}`];
   }
   if (file !== undefined) return [cause, say`To make it match the file: ${advice`trib apply ${file}`}`];
-  const additions = outside.map((node) => say`\n  ${advice`trib add-node ${nameOfNode(node)} ${seed}`}`);
-  return [cause, say`To keep it and add the rest, as masters or with --replica:${joinText(additions, '')}`];
+  const additions = outside.map((node) => advice`trib add-node ${nameOfNode(node)} ${seed}`);
+  return [cause, withDetails(say`To keep it and add the rest, as masters or with --replica:`, additions)];
 }
 
 /**

@@ -10,10 +10,11 @@ import {
   placeNodes,
   type ReplicaPlace,
 } from '../../cluster/placement/new-cluster.ts';
-import { joinText, withFlag } from '../../core/advice.ts';
+import { withFlag } from '../../core/advice.ts';
 import { counted } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
 import type { Random } from '../../core/random.ts';
+import { joinText } from '../../core/text.ts';
 import type { Weighted } from '../../plan/balance.ts';
 import { refuseMixture } from '../../plan/empty-node.ts';
 import { type CreatePlan, defaultMoveOptions, PLAN_VERSION, refTo, type Step } from '../../plan/plan.ts';

@@ -7,12 +7,13 @@ import { isAlone } from '../../cluster/model/node-state.ts';
 import { type ClusterNode, nameOfNode, type Topology } from '../../cluster/model/topology.ts';
 import { keysOf } from '../../cluster/outages/copies.ts';
 import { type Context, withOptions } from '../../context/context.ts';
-import { advice, say } from '../../core/advice.ts';
+import { advice } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
+import { say, type Text } from '../../core/text.ts';
 import { runPlan } from '../../engine/run-plan.ts';
 import type { Finished, TribEvent } from '../../events/events.ts';
 import type { Plan } from '../../plan/plan.ts';
-import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
+import { type Address, mention } from '../../protocol/text/addresses.ts';
 import { ipsOf } from '../../survey/addresses.ts';
 import { findNodeAt } from '../../survey/ask-node.ts';
 import { visibleLibrariesOf } from '../../survey/libraries.ts';
@@ -43,20 +44,20 @@ export async function whyNotOnlyCluster(
   pool: ClientPool,
   service: Address,
   given: readonly ClusterNode[],
-): Promise<string[]> {
+): Promise<Text[]> {
   const ips = await ipsOf(pool, service.host);
   if (ips.length === 0) return [`${service.host} does not resolve`];
   using quickPool = pool.withoutRetries();
-  const whyNot = async (address: Address): Promise<string[]> => {
+  const whyNot = async (address: Address): Promise<Text[]> => {
     const view = await findNodeAt(quickPool, address, { waitMs: 0 }).catch(ifFailed(undefined));
     if (view === undefined || view.loadedPercent !== undefined)
-      return [`${formatAddress(address)}, a record of ${service.host}, does not answer yet`];
+      return [say`${mention(address)}, a record of ${service.host}, does not answer yet`];
     const [node] = mergeViews(address, [view]).nodes as [ClusterNode];
     if (given.some(({ id }) => id === node.id) || (isAlone(node) && node.slotCount + keysOf(node) === 0))
       return [];
     throw new TribError(
       'unsafe',
-      `${nameOfNode(node)}, a record of ${service.host}, has keys or belongs to a cluster, but not to one with the given nodes.`,
+      say`${mention(node)}, a record of ${service.host}, has keys or belongs to a cluster, but not to one with the given nodes.`,
       {
         reason: 'not-empty',
         node: nameOfNode(node),

@@ -9,8 +9,10 @@ import { nodeIn } from '../../cli/questions/choose-node.ts';
 import { NothingToDo } from '../../cli/runner.ts';
 import { operateOrContinue } from '../../cli/runs/repeated.ts';
 import { nodesMatching } from '../../cluster/model/find-node.ts';
-import { nameOfNode, type Topology } from '../../cluster/model/topology.ts';
+import type { Topology } from '../../cluster/model/topology.ts';
 import { TribError } from '../../core/errors.ts';
+import { say } from '../../core/text.ts';
+import { mention } from '../../protocol/text/addresses.ts';
 import { delFailedNodes } from './failed.ts';
 import { output } from './lines.ts';
 import { delNode } from './run.ts';
@@ -84,5 +86,5 @@ export class DelNode extends TribCommand {
 function endIfRemoved(topology: Topology, word: string): void {
   const [node] = nodesMatching(topology, word);
   if (topology.nodes.length === 1 && node?.slotCount === 0)
-    throw new NothingToDo('del-node', `${nameOfNode(node)} is not part of a cluster.`);
+    throw new NothingToDo('del-node', say`${mention(node)} is not part of a cluster.`);
 }

@@ -4,11 +4,12 @@ import type { Output } from '../../cli/views/output.ts';
 import { movedText } from '../../cli/views/plan-lines.ts';
 import { nodeById, type Topology } from '../../cluster/model/topology.ts';
 import { shortList } from '../../core/short-list.ts';
+import { say, type Text } from '../../core/text.ts';
 import { describeStep, type Step } from '../../plan/plan.ts';
 import { stepsOf } from '../../plan/steps/kinds.ts';
 import { resetModeOf } from '../../plan/steps/reset.ts';
 import { nameOfRef } from '../../plan/steps/step-kind.ts';
-import { formatAddress } from '../../protocol/text/addresses.ts';
+import { formatAddress, mention } from '../../protocol/text/addresses.ts';
 import { risksOf } from './plan.ts';
 
 /** Steps that do more than the lines of redis-cli say. */
@@ -22,10 +23,10 @@ export const output: Output = {
       return [
         ...leaving.map(({ id }) => `>>> Removing node ${id} from cluster ${formatAddress(topology.seed)}`),
         ...(leaving.length > 1 || leaving[0]?.onlyIfFailed ? leaving : []).map(
-          (step) => `    ${describeStep(step)}`,
+          (step) => say`    ${describeStep(step)}`,
         ),
-        ...others.map((step) => `    ${describeStep(step)}`),
-        ...notesOf(plan.steps, topology).map((text) => `    ${text}`),
+        ...others.map((step) => say`    ${describeStep(step)}`),
+        ...notesOf(plan.steps, topology).map((text) => say`    ${text}`),
       ];
     },
     stepStarted(step) {
@@ -57,7 +58,7 @@ export const output: Output = {
   },
   terminal: {
     preview: ({ steps }, topology) => ({
-      heading: `Remove ${shortList(stepsOf(steps, 'forget').map(({ name }) => name)) || 'a node'} from the cluster`,
+      heading: say`Remove ${shortList(stepsOf(steps, 'forget').map(({ name }) => mention(name))) || 'a node'} from the cluster`,
       steps: 'if-several',
       warnings: risksOf(steps, topology),
       notes: notesOf(steps, topology),
@@ -70,7 +71,7 @@ export const output: Output = {
 };
 
 /** The commands that the steps do not name. */
-function notesOf(steps: readonly Step[], topology: Topology): string[] {
+function notesOf(steps: readonly Step[], topology: Topology): Text[] {
   const hardResets = stepsOf(steps, 'reset').filter(({ node }) => {
     const view = nodeById(topology, node.id)?.view;
     return view !== undefined && resetModeOf(view) === 'HARD';
@@ -78,7 +79,7 @@ function notesOf(steps: readonly Step[], topology: Topology): string[] {
   return [
     'The other nodes get CLUSTER FORGET and CLUSTER SAVECONFIG.',
     ...hardResets.map(
-      ({ node }) => `${nameOfRef(node)} gets CLUSTER RESET HARD instead of SOFT, and so a new node ID.`,
+      ({ node }) => say`${mention(node)} gets CLUSTER RESET HARD instead of SOFT, and so a new node ID.`,
     ),
   ];
 }

@@ -14,7 +14,6 @@ import {
   homeAddressOf,
   mastersOf,
   nameOfId,
-  nameOfNode,
   namesOf,
   nodeById,
   replicasOf,
@@ -25,15 +24,17 @@ import {
 import { homeFor } from '../../cluster/placement/replica-homes.ts';
 import { failoverAdvice } from '../../cluster/remedies/failover-advice.ts';
 import { argumentFor, seedsOf } from '../../cluster/remedies/remedy.ts';
-import { advice, asAlternative, asState, type Hint, say, withFlag } from '../../core/advice.ts';
+import { advice, asAlternative, asState, type Hint, withFlag } from '../../core/advice.ts';
 import { counted } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
+import { say, type Text } from '../../core/text.ts';
 import type { EarlierWork } from '../../plan/earlier/carry-over.ts';
 import { followersOfLastSlot } from '../../plan/earlier/half-done.ts';
 import { type MoveSlots, type PlainPlan, plainPlan, refTo, type Step } from '../../plan/plan.ts';
 import { stepsOf } from '../../plan/steps/kinds.ts';
 import { type Replicate, replicateStep } from '../../plan/steps/replicate.ts';
-import { idsOf, nameOfRef } from '../../plan/steps/step-kind.ts';
+import { idsOf } from '../../plan/steps/step-kind.ts';
+import { mention } from '../../protocol/text/addresses.ts';
 import type { DrainFacts } from '../drain/plan.ts';
 import { type DrainRequest, movesOff } from '../drain/plan.ts';
 
@@ -88,7 +89,7 @@ export function refuseToEmptyAnother(
   const seeds = seedsOf(afterMoves);
   throw new TribError(
     'unsafe',
-    `${nameOfRef(emptied.source)} has replaced ${nameOfId(afterMoves, nodeId)}, and all its slots are half moved.`,
+    say`${mention(emptied.source)} has replaced ${mention(nameOfId(afterMoves, nodeId))}, and all its slots are half moved.`,
     {
       reason: 'unfinished-run',
       unchanged: true,
@@ -110,7 +111,7 @@ function replicasToRemove(
     return [...replicasOf(topology, master.id), ...scattered.filter(({ id }) => id !== master.id)];
   throw new TribError(
     'usage',
-    `--with-replicas needs a master, but ${nameOfNode(master)} is a replica of ${nameOfId(topology, master.masterId)}.`,
+    say`--with-replicas needs a master, but ${mention(master)} is a replica of ${mention(nameOfId(topology, master.masterId))}.`,
   );
 }
 
@@ -157,7 +158,7 @@ export function othersThatAnswer(topology: Topology, ...leaving: ClusterNode[]):
   if (others.length > 0) return others;
   throw new TribError(
     'unsafe',
-    `No other node of the cluster answers, so ${namesOf(leaving)} cannot be removed from it.`,
+    say`No other node of the cluster answers, so ${namesOf(leaving)} cannot be removed from it.`,
     { reason: 'unreachable' },
   );
 }
@@ -178,7 +179,7 @@ export function rehomingSteps(
       const request = { host: homeAddressOf(replica).host, except: new Set([leaving.id]), promised };
       const master = homeFor(topology, request);
       if (master === undefined) {
-        throw new TribError('unsafe', `No other master can take the replica ${nameOfNode(replica)}.`, {
+        throw new TribError('unsafe', say`No other master can take the replica ${mention(replica)}.`, {
           reason: 'too-few-nodes',
           hint: 'Remove the replica first, or add a master.',
         });
@@ -203,7 +204,7 @@ export function refuseLoss(
   if (leaving.slotCount > 0 && leaving.view === undefined) {
     throw new TribError(
       'unsafe',
-      `[ERR] Node ${name} ${leaving.refusal === undefined ? 'does not answer' : describeState(topology, leaving)} and still owns ${counted(leaving.slotCount, 'slot')}.`,
+      say`[ERR] Node ${mention(name)} ${leaving.refusal === undefined ? 'does not answer' : describeState(topology, leaving)} and still owns ${counted(leaving.slotCount, 'slot')}.`,
       {
         reason: 'masters-unreachable',
         node: name,
@@ -213,11 +214,15 @@ export function refuseLoss(
   }
   if (slotsAreMoved) return;
   if (leaving.slotCount > 0) {
-    throw new TribError('unsafe', `[ERR] Node ${name} is not empty! Reshard data away and try again.`, {
-      reason: 'has-slots',
-      node: name,
-      hint: waysToEmpty(topology, leaving, withReplicas),
-    });
+    throw new TribError(
+      'unsafe',
+      say`[ERR] Node ${mention(name)} is not empty! Reshard data away and try again.`,
+      {
+        reason: 'has-slots',
+        node: name,
+        hint: waysToEmpty(topology, leaving, withReplicas),
+      },
+    );
   }
   const open = mastersOf(topology).some(({ id, migrating, importing }) =>
     [...migrating, ...importing].some(({ nodeId }) => id === leaving.id || nodeId === leaving.id),
@@ -225,7 +230,7 @@ export function refuseLoss(
   if (open) {
     throw new TribError(
       'unsafe',
-      `Slots are still moving between ${name} and another node, and either may have keys of them.`,
+      say`Slots are still moving between ${mention(name)} and another node, and either may have keys of them.`,
       {
         reason: 'unfinished-run',
         hint: [
@@ -239,7 +244,7 @@ export function refuseLoss(
     lines.some(({ id, slots }) => id === leaving.id && slots.length > 0),
   );
   if (outdated !== undefined)
-    throw new TribError('unsafe', `${nameOfNode(outdated)} still lists slots for ${name}.`, {
+    throw new TribError('unsafe', say`${mention(outdated)} still lists slots for ${mention(name)}.`, {
       reason: 'cluster-unsettled',
       hint: say`Wait until the nodes agree, then try again: ${advice`trib wait ${seedsOf(topology)} --for converged`}`,
     });
@@ -247,7 +252,7 @@ export function refuseLoss(
   if (keys > 0)
     throw new TribError(
       'unsafe',
-      `[ERR] Node ${name} is a master without slots that contains ${counted(keys, 'key')}.`,
+      say`[ERR] Node ${mention(name)} is a master without slots that contains ${counted(keys, 'key')}.`,
       {
         reason: 'data-at-risk',
         hint: say`They may be the only copy. Move them to the owners of their slots: ${advice`trib fix ${seedsOf(topology)} --search-multiple-owners`}`,
@@ -280,7 +285,7 @@ function waysToEmpty(topology: Topology, master: ClusterNode, withReplicas: bool
 }
 
 /** What the operator should know before a node is removed. */
-export function risksOf(steps: readonly Step[], topology: Topology): string[] {
+export function risksOf(steps: readonly Step[], topology: Topology): Text[] {
   const silent = stepsOf(steps, 'forget')
     .flatMap(({ id }) => nodeById(topology, id) ?? [])
     // Under its name, the advice would be about the files of its successor.
@@ -289,9 +294,9 @@ export function risksOf(steps: readonly Step[], topology: Topology): string[] {
   if (node === undefined) return [];
   if (silent.length > 1)
     return [
-      `${listNodes(silent)} do not answer, so they cannot be reset. Delete the nodes.conf and the data of each before you start it again, or clients may write to its old slots.`,
+      say`${listNodes(silent)} do not answer, so they cannot be reset. Delete the nodes.conf and the data of each before you start it again, or clients may write to its old slots.`,
     ];
   return [
-    `${nameOfNode(node)} does not answer, so it cannot be reset. Delete its nodes.conf and its data before you start it again, or clients may write to its old slots.`,
+    say`${mention(node)} does not answer, so it cannot be reset. Delete its nodes.conf and its data before you start it again, or clients may write to its old slots.`,
   ];
 }

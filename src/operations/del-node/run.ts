@@ -13,10 +13,11 @@ import {
 import { seedsOf } from '../../cluster/remedies/remedy.ts';
 import type { Context } from '../../context/context.ts';
 import type { SeededOptions } from '../../context/options.ts';
-import { advice, say } from '../../core/advice.ts';
+import { advice } from '../../core/advice.ts';
 import { counted } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
 import { quotedInput } from '../../core/secrets.ts';
+import { say, type Text } from '../../core/text.ts';
 import {
   refuseReplacedSource,
   resumeEarlier,
@@ -29,7 +30,7 @@ import { inTurn } from '../../engine/take-turns.ts';
 import { withContext } from '../../engine/with-context.ts';
 import { type TribEvent, unchanged, warning } from '../../events/events.ts';
 import { stepsOf } from '../../plan/steps/kinds.ts';
-import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
+import { type Address, mention } from '../../protocol/text/addresses.ts';
 import { planOrExplain } from '../../survey/explain-node.ts';
 import { findForgotten } from '../../survey/forgotten.ts';
 import { measureRoom } from '../../survey/measure-room.ts';
@@ -93,8 +94,8 @@ async function* remove(
   if (asked.drain) refuseReplacedSource(leaving, start);
   if (leaving.slotCount === 0 && stateOf(topology, leaving) === 'unreachable-from-here') {
     const message = seemsJustFailed(topology, leaving)
-      ? `${nameOfNode(leaving)} has probably just failed, so it will not be reset. If it returns, run CLUSTER RESET HARD on it.`
-      : `${nameOfNode(leaving)} seems to run, but trib cannot reach it, so it will not be reset. Afterwards, run CLUSTER RESET HARD on it from a host that does.`;
+      ? say`${mention(leaving)} has probably just failed, so it will not be reset. If it returns, run CLUSTER RESET HARD on it.`
+      : say`${mention(leaving)} seems to run, but trib cannot reach it, so it will not be reset. Afterwards, run CLUSTER RESET HARD on it from a host that does.`;
     yield warning(message);
   }
   if (earlier !== undefined) refuseToEmptyAnother(nodeId, earlier, topology);
@@ -123,7 +124,7 @@ function undrained(masterId: string, topology: Topology, seeds: string): TribEve
   const remove = advice`trib del-node ${seeds} ${name} --drain`;
   return [
     warning(
-      say`${name} stays, with ${counted(master.slotCount, 'slot')}. To drain and remove it too: ${remove}`,
+      say`${mention(name)} stays, with ${counted(master.slotCount, 'slot')}. To drain and remove it too: ${remove}`,
     ),
   ];
 }
@@ -133,12 +134,12 @@ async function* removeIfPresent(
   start: Start,
   request: DelNodeRequest,
   context: Context,
-): AsyncGenerator<TribEvent, string | undefined> {
+): AsyncGenerator<TribEvent, Text | undefined> {
   const topology = start.projected;
   const word = request.nodeId.trim();
   const isFound = (await nodesNamed(context, topology, word)).length > 0;
   if (topology.nodes.length === 1 && slotHolders(topology).length === 0) {
-    const state = `${formatAddress(topology.seed)} is not part of a cluster.`;
+    const state = say`${mention(topology.seed)} is not part of a cluster.`;
     if (isFound) return state;
     throw new TribError('unsafe', state, {
       hint: `To find out whether ${quotedInput(word)} has left, give a node that stays in the cluster as HOST:PORT.`,

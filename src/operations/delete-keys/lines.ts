@@ -4,16 +4,17 @@ import { textWithAccess } from '../../cli/access/advised-access.ts';
 import type { Session } from '../../cli/session.ts';
 import { marked } from '../../cli/views/marks.ts';
 import type { EventOf, Output } from '../../cli/views/output.ts';
-import { capital } from '../../cli/views/terminal/text.ts';
-import { advice, say, type Text } from '../../core/advice.ts';
+import { advice } from '../../core/advice.ts';
 import { counted } from '../../core/counted.ts';
 import { keyLines } from '../../core/key-lines.ts';
+import { capital } from '../../core/sentence.ts';
+import { joinText, say, type Text } from '../../core/text.ts';
 import { describeStep, type Plan } from '../../plan/plan.ts';
 import { stepsOf } from '../../plan/steps/kinds.ts';
 
 export const output: Output = {
   pipe: {
-    planned: (plan) => [`${headingOf(plan)}, such as:`, ...keyLines(examplesOf(plan))],
+    planned: (plan) => [say`${headingOf(plan)}, such as:`, ...keyLines(examplesOf(plan))],
     stepStarted: () => [],
     on: { 'deletion-ended': endLines },
   },
@@ -30,8 +31,8 @@ export const output: Output = {
   alwaysAsks: true,
 };
 
-function headingOf({ steps }: Plan): string {
-  return capital(steps.map(describeStep).join(', '));
+function headingOf({ steps }: Plan): Text {
+  return capital(joinText(steps.map(describeStep), ', '));
 }
 
 function examplesOf({ steps }: Plan): string[] {

@@ -3,14 +3,9 @@
  * as far as their memory limits allow. Pure.
  */
 
-import {
-  type ClusterNode,
-  inOrder,
-  nameOfNode,
-  nodeById,
-  type Topology,
-} from '../../cluster/model/topology.ts';
+import { type ClusterNode, inOrder, nodeById, type Topology } from '../../cluster/model/topology.ts';
 import { TribError } from '../../core/errors.ts';
+import { say } from '../../core/text.ts';
 import { refuseMoves } from '../../plan/obstacles.ts';
 import { pickSlots } from '../../plan/pick-slots.ts';
 import type { Plan } from '../../plan/plan.ts';
@@ -29,6 +24,7 @@ import { moveStep, type Transfer } from '../../plan/steps/move-slots.ts';
 import { agreementOf } from '../../plan/steps/waits.ts';
 import { SLOT_COUNT } from '../../protocol/slots/key-slot.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
+import { mention } from '../../protocol/text/addresses.ts';
 
 export interface DrainRequest {
   /** The ID or address of the node to drain or remove. */
@@ -76,7 +72,7 @@ export function movesOff(
   const takers = takersBeside(topology, source, earlier);
   const even = transfersOff(source, takers);
   const transfers = room === undefined || source.migrating.length > 0 ? even : withinRoom(even, takers, room);
-  refuseMoves(topology, transfers, `draining ${nameOfNode(source)}`);
+  refuseMoves(topology, transfers, say`draining ${mention(source)}`);
   return transfers.map(moveStep);
 }
 
@@ -92,7 +88,7 @@ function takersBeside(topology: Topology, source: ClusterNode, earlier: Plan | u
   const chosen = stepsOf(earlier?.steps ?? [], 'move-slots').map(({ target }) => target.id);
   const serving = able.filter(({ id, slotCount }) => slotCount > 0 || chosen.includes(id));
   if (able.length === 0) {
-    throw new TribError('unsafe', `No other master can take the slots of ${nameOfNode(source)}.`, {
+    throw new TribError('unsafe', say`No other master can take the slots of ${mention(source)}.`, {
       reason: 'too-few-nodes',
       hint: 'Add a master first: trib add-node.',
     });

@@ -1,17 +1,19 @@
 /** Moves all slots of a master to the others. */
 
 import type { ClientPool } from '../../client/pool.ts';
-import { nameOfId, nameOfNode, nodeById, replicasOf, type Topology } from '../../cluster/model/topology.ts';
+import { nameOfId, nodeById, replicasOf, type Topology } from '../../cluster/model/topology.ts';
 import type { SeededOptions } from '../../context/options.ts';
+import { say, type Text } from '../../core/text.ts';
 import { refuseReplacedSource, resumeEarlier } from '../../engine/requests/resume-earlier.ts';
 import { nothingLeftOf, runRequest } from '../../engine/requests/run-request.ts';
 import { surveySettled } from '../../engine/settle.ts';
 import { withContext } from '../../engine/with-context.ts';
 import { note, type TribEvent, warning } from '../../events/events.ts';
 import { hasMovedAll } from '../../plan/earlier/half-done.ts';
-import { nameOfRef, type Plan } from '../../plan/plan.ts';
+import type { Plan } from '../../plan/plan.ts';
 import { stepsOf } from '../../plan/steps/kinds.ts';
 import { refTo } from '../../plan/steps/step-kind.ts';
+import { mention } from '../../protocol/text/addresses.ts';
 import { maySetConfig } from '../../steps/temporary-settings.ts';
 import { measureRoom } from '../../survey/measure-room.ts';
 import { masterNamed, nodeNamed } from '../../survey/named-node.ts';
@@ -52,13 +54,13 @@ async function* withinRights(plan: Plan, pool: ClientPool): AsyncGenerator<TribE
   const [pin] = stepsOf(plan.steps, 'replica-migration');
   if (pin === undefined || (await maySetConfig(pin.node, pool))) return plan;
   yield warning(
-    `${nameOfRef(pin.node)} refuses CONFIG SET, so it will become a replica of the master that takes its last slot.`,
+    say`${mention(pin.node)} refuses CONFIG SET, so it will become a replica of the master that takes its last slot.`,
   );
   return { ...plan, steps: plan.steps.filter(({ kind }) => kind !== 'replica-migration') };
 }
 
 /** Reports nodes that changed their master: they do so by themselves when their master gives up its last slot. */
-function whatFollows(before: Topology, now: Topology, id: string): string[] {
+function whatFollows(before: Topology, now: Topology, id: string): Text[] {
   return [id, ...replicasOf(before, id).map((replica) => replica.id)].flatMap((nodeId) => {
     const node = nodeById(now, nodeId);
     const masterId = node?.masterId;
@@ -66,9 +68,9 @@ function whatFollows(before: Topology, now: Topology, id: string): string[] {
       return [];
     // A failover within the drained shard.
     if (nodeById(now, masterId)?.slotCount === 0) return [];
-    const name = nameOfNode(node);
+    const name = mention(node);
     return [
-      `${name} became a replica of ${nameOfId(now, masterId)}, which took the last slot of ${nodeId === id ? 'the node' : 'its master'} (cluster-allow-replica-migration).`,
+      say`${name} became a replica of ${mention(nameOfId(now, masterId))}, which took the last slot of ${nodeId === id ? 'the node' : 'its master'} (cluster-allow-replica-migration).`,
     ];
   });
 }

@@ -2,8 +2,8 @@
 
 import { TribCommand } from '../../cli/base-command.ts';
 import { eventLine } from '../../cli/views/data.ts';
-import { say } from '../../core/advice.ts';
 import { exitCodes } from '../../core/errors.ts';
+import { say } from '../../core/text.ts';
 import { asJson, asYaml } from './lines.ts';
 import { exportLayout } from './run.ts';
 

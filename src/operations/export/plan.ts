@@ -11,19 +11,17 @@ import {
 import type { Layout, LayoutNode } from '../../cluster/placement/layout.ts';
 import { compareTexts } from '../../core/compare-texts.ts';
 import { TribError } from '../../core/errors.ts';
+import { say } from '../../core/text.ts';
 import { balance } from '../../plan/balance.ts';
 import { SLOT_COUNT } from '../../protocol/slots/key-slot.ts';
-import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
+import { type Address, formatAddress, mention } from '../../protocol/text/addresses.ts';
 import { layoutThresholdPercent } from '../topology/plan-differences.ts';
 
 /** Masters in the order of their slots, each followed by its replicas. Throws a TribError ("failed") without any. */
 export function layoutOf(topology: Topology): Layout {
   const holders = slotHolders(topology).map((node) => ({ node, weight: 1 }));
   if (holders.length === 0)
-    throw new TribError(
-      'failed',
-      `${formatAddress(topology.seed)} is not in a cluster yet: no node has slots.`,
-    );
+    throw new TribError('failed', say`${mention(topology.seed)} is not in a cluster yet: no node has slots.`);
   const isEven = balance(holders, layoutThresholdPercent, undefined).transfers.length === 0;
   const rankOf = ({ id, masterId }: ClusterNode): number =>
     2 * (nodeById(topology, masterId ?? id)?.slots[0]?.first ?? SLOT_COUNT) + Number(masterId !== undefined);

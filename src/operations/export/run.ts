@@ -1,17 +1,13 @@
 /** Reads the layout of a cluster. Changes nothing. */
 
 import { describeState } from '../../cluster/model/node-state.ts';
-import {
-  type ClusterNode,
-  hasAddress,
-  nameOfNode,
-  nodeById,
-  type Topology,
-} from '../../cluster/model/topology.ts';
+import { type ClusterNode, hasAddress, nodeById, type Topology } from '../../cluster/model/topology.ts';
 import type { SeededOptions } from '../../context/options.ts';
+import { say, type Text } from '../../core/text.ts';
 import { surveySettled } from '../../engine/settle.ts';
 import { withContext } from '../../engine/with-context.ts';
 import { finishedWithoutMoves, type TribEvent, warning } from '../../events/events.ts';
+import { mention } from '../../protocol/text/addresses.ts';
 import { layoutOf } from './plan.ts';
 
 export type ExportOptions = SeededOptions;
@@ -27,13 +23,13 @@ export function exportLayout(options: ExportOptions): AsyncGenerator<TribEvent, 
   });
 }
 
-function warningAbout(node: ClusterNode, topology: Topology): string | undefined {
-  const name = nameOfNode(node);
-  if (!hasAddress(node)) return `${name} has no address, so it is left out.`;
+function warningAbout(node: ClusterNode, topology: Topology): Text | undefined {
+  const name = mention(node);
+  if (!hasAddress(node)) return say`${name} has no address, so it is left out.`;
   if (node.view === undefined)
-    return `${name} ${describeState(topology, node)}; it is listed as the other nodes report it.`;
+    return say`${name} ${describeState(topology, node)}; it is listed as the other nodes report it.`;
   const follows = nodeById(topology, node.masterId ?? node.id);
   return follows?.role === 'master'
     ? undefined
-    : `${name} replicates no known master, so it is listed without one.`;
+    : say`${name} replicates no known master, so it is listed without one.`;
 }

@@ -1,11 +1,12 @@
 /** Plans the promotion of a replica that Sentinels watch, and runs the plan. */
 
 import { type Context, withOptions } from '../../context/context.ts';
+import { say } from '../../core/text.ts';
 import { runPlan } from '../../engine/run-plan.ts';
 import { note, type TribEvent, warning } from '../../events/events.ts';
 import { type NodeRef, plainPlan } from '../../plan/plan.ts';
 import type { SentinelFailover } from '../../plan/steps/sentinel-failover.ts';
-import { type Address, parseAddress } from '../../protocol/text/addresses.ts';
+import { type Address, mention, parseAddress } from '../../protocol/text/addresses.ts';
 import { contendersAmong, endangeredReplicas, keysOf } from '../../sentinel/copies.ts';
 import { findMasterNamed, findReplica } from '../../sentinel/find.ts';
 import { nameOf, namesOf, type Server, type WatchedMaster } from '../../sentinel/group.ts';
@@ -64,8 +65,8 @@ export async function* failoverGroup(
   // Run IDs end with their processes, and the Sentinels finish a failover themselves: there is nothing to resume.
   const finished = yield* runPlan(plan, { seed, nodes: [] }, withOptions(context, { savePlan: undefined }));
   if (finished.outcome === 'planned') {
-    const which = `${contenders.length > 1 ? 'one of ' : ''}${namesOf(contenders)}`;
-    yield note(`The Sentinels would promote ${which} in place of ${nameOf(master)}.`);
+    const which = say`${contenders.length > 1 ? 'one of ' : ''}${namesOf(contenders)}`;
+    yield note(say`The Sentinels would promote ${which} in place of ${mention(master)}.`);
   }
   yield finished;
 }

@@ -1,10 +1,12 @@
 /** Output of `trib failover`. */
 
 import type { Output } from '../../cli/views/output.ts';
-import { advice, say } from '../../core/advice.ts';
+import { advice } from '../../core/advice.ts';
 import { counted } from '../../core/counted.ts';
+import { say } from '../../core/text.ts';
 import { nameOfRef, type Step } from '../../plan/plan.ts';
 import { stepsOf } from '../../plan/steps/kinds.ts';
+import { mention } from '../../protocol/text/addresses.ts';
 
 export const output: Output = {
   stop: {
@@ -26,7 +28,7 @@ export const output: Output = {
       const names = promotedBy(steps);
       return names.length > 1
         ? `Promoted ${names.length} replicas in`
-        : `${names[0] ?? 'The replica'} is now the master in`;
+        : say`${names[0] ? mention(names[0]) : 'The replica'} is now the master in`;
     },
   },
 };

@@ -7,13 +7,15 @@ import { type ClusterNode, nameOfNode, nodeById, type Topology } from '../../clu
 import { seedsOf } from '../../cluster/remedies/remedy.ts';
 import { openSlotsOf } from '../../cluster/slots/replica-slots.ts';
 import type { Context } from '../../context/context.ts';
-import { advice, say } from '../../core/advice.ts';
+import { advice } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
+import { say } from '../../core/text.ts';
 import { type TribEvent, warningIfAccepted } from '../../events/events.ts';
 import { runningJobs } from '../../jobs/running-jobs.ts';
 import type { Plan } from '../../plan/plan.ts';
 import { stepsOf } from '../../plan/steps/kinds.ts';
 import { nameSlots, SlotSet } from '../../protocol/slots/slot-set.ts';
+import { mention } from '../../protocol/text/addresses.ts';
 import { hasTrait } from '../../protocol/text/releases.ts';
 import { versionFrom } from '../../protocol/text/server-replies.ts';
 
@@ -29,7 +31,7 @@ export async function checkOpenSlots(
     if (master === undefined || !forgetsOpenSlots(master)) continue;
     // A running move of trib follows the failover, and closes its slots on the new master.
     if ((await runningJobs(pool, [master])).length > 0) continue;
-    const message = `${nameOfNode(master)} has ${nameSlots(new SlotSet(openSlotsOf(master)))} open, and its replica does not know that. After a failover, clients miss the moved keys until trib fix closes the slots.`;
+    const message = say`${mention(master)} has ${nameSlots(new SlotSet(openSlotsOf(master)))} open, and its replica does not know that. After a failover, clients miss the moved keys until trib fix closes the slots.`;
     const refusal = new TribError('unsafe', message, {
       reason: 'data-at-risk',
       node: nameOfNode(master),

@@ -10,11 +10,13 @@ import {
   spreadingPromotions,
 } from '../../cluster/placement/master-spread.ts';
 import { seedsOf } from '../../cluster/remedies/remedy.ts';
-import { advice, asAlternative, joinText, say } from '../../core/advice.ts';
+import { advice, asAlternative } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
+import { joinText, say } from '../../core/text.ts';
 import { refuseNewMembers } from '../../plan/obstacles.ts';
 import { type PlainPlan, plainPlan } from '../../plan/plan.ts';
 import { agreementOf } from '../../plan/steps/waits.ts';
+import { mention } from '../../protocol/text/addresses.ts';
 import { failoverStep } from './plan.ts';
 
 /** Asks `failover` to choose the replicas to promote by where they run. */
@@ -51,7 +53,7 @@ export function planAwayFrom(topology: Topology, place: string, there: readonly 
   const seeds = seedsOf(topology);
   throw new TribError(
     'unsafe',
-    joinText(stuck.map((name) => `${name} has no replica outside ${place} that is in sync.`)),
+    joinText(stuck.map((name) => say`${mention(name)} has no replica outside ${place} that is in sync.`)),
     {
       reason: 'too-few-nodes',
       unchanged: true,

@@ -20,11 +20,13 @@ import { hasSynced } from '../../cluster/outages/copies.ts';
 import { findSides, peersOf } from '../../cluster/outages/sides.ts';
 import { failoverAdvice } from '../../cluster/remedies/failover-advice.ts';
 import { seedsOf } from '../../cluster/remedies/remedy.ts';
-import { advice, asAlternative, asState, type Hint, say, withFlag } from '../../core/advice.ts';
+import { advice, asAlternative, asState, type Hint, withFlag } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
+import { say } from '../../core/text.ts';
 import { type PlainPlan, plainPlan, refTo, type Step } from '../../plan/plan.ts';
 import type { FailoverWay } from '../../plan/steps/failover.ts';
 import { agreementOf } from '../../plan/steps/waits.ts';
+import { mention } from '../../protocol/text/addresses.ts';
 
 export interface FailoverRequest {
   /** The ID or address of the replica to promote. */
@@ -44,19 +46,19 @@ export function planFailover(topology: Topology, { replicaId, way }: FailoverReq
   const master = masterOf(topology, replica);
   const [copying] = way === 'manual' ? copiesUnderWay(topology, [replica]) : [];
   if (copying !== undefined)
-    throw new TribError('unsafe', `${copying}.`, {
+    throw new TribError('unsafe', say`${copying}.`, {
       reason: 'replica-not-ready',
       node: nameOfNode(replica),
       hint: say`Try again when it is in sync: ${advice`trib wait ${seedsOf(topology)} --for replicas`}`,
     });
   if (replica.view === undefined)
-    throw new TribError('unsafe', `${nameOfNode(replica)} does not answer, so it cannot be promoted.`, {
+    throw new TribError('unsafe', say`${mention(replica)} does not answer, so it cannot be promoted.`, {
       reason: 'unreachable',
       node: nameOfNode(replica),
       hint: adviceAbout(topology, replica),
     });
   if (master.slotCount === 0) {
-    throw new TribError('unsafe', `${nameOfNode(master)} has no slots, so its replica cannot be promoted.`);
+    throw new TribError('unsafe', say`${mention(master)} has no slots, so its replica cannot be promoted.`);
   }
   if (way === 'manual') refuseWithoutMaster(topology, replica, master);
   const steps = [failoverStep(replica, master, way), ...waitingSteps(topology, replica, master)];
@@ -94,15 +96,15 @@ export function wasElectedMeanwhile(topology: Topology, { replicaId, way }: Fail
 }
 
 function masterOf(topology: Topology, replica: ClusterNode): ClusterNode {
-  const name = nameOfNode(replica);
+  const name = mention(replica);
   if (replica.role === 'master') {
-    throw new TribError('usage', `${name} is a master; name the replica to promote.`, {
+    throw new TribError('usage', say`${name} is a master; name the replica to promote.`, {
       hint: waysFromMaster(topology, replica),
     });
   }
   const master = nodeById(topology, replica.masterId ?? '');
   if (master !== undefined) return master;
-  throw new TribError('unsafe', `The cluster does not know the master of ${name}.`, {
+  throw new TribError('unsafe', say`The cluster does not know the master of ${name}.`, {
     reason: 'cluster-unhealthy',
     hint: adviceAbout(topology, replica),
   });
@@ -110,13 +112,13 @@ function masterOf(topology: Topology, replica: ClusterNode): ClusterNode {
 
 function waysFromMaster(topology: Topology, master: ClusterNode): Hint {
   const replicas = replicasOf(topology, master.id);
-  const list = replicas.length === 0 ? 'It has no replicas.' : `Its replicas: ${namesOf(replicas)}.`;
+  const list = replicas.length === 0 ? 'It has no replicas.' : say`Its replicas: ${namesOf(replicas)}.`;
   const facts =
-    master.slotCount === 0 && replicas.length > 0 ? `${list} It has no slots to hand over.` : list;
+    master.slotCount === 0 && replicas.length > 0 ? say`${list} It has no slots to hand over.` : list;
   const failover = isUp(master) ? failoverAdvice(topology, master, 'To promote a replica in its place') : [];
   // A finished failover that is repeated ends here too, and the advised command would undo it.
   if (failover.length > 0)
-    return [asState(`${facts} If it is to stay the master, there is nothing to do.`), ...failover];
+    return [asState(say`${facts} If it is to stay the master, there is nothing to do.`), ...failover];
   const ways = adviceAbout(topology, master, ...replicas);
   return ways.length === 0 ? facts : [asState(facts), ...ways];
 }
@@ -133,7 +135,7 @@ function refuseWithoutMaster(topology: Topology, replica: ClusterNode, master: C
   if (isPutOff(master))
     throw new TribError(
       'unsafe',
-      `${nameOfNode(master)} ${describeState(topology, master)}, so it cannot hand over its slots now.`,
+      say`${mention(master)} ${describeState(topology, master)}, so it cannot hand over its slots now.`,
       {
         reason: 'node-not-ready',
         node: nameOfNode(master),
@@ -143,7 +145,7 @@ function refuseWithoutMaster(topology: Topology, replica: ClusterNode, master: C
   if (master.view === undefined)
     throw new TribError(
       'unsafe',
-      `${nameOfNode(master)} does not answer, so it cannot hand over its slots.`,
+      say`${mention(master)} does not answer, so it cannot hand over its slots.`,
       {
         reason: 'masters-unreachable',
         node: nameOfNode(master),
@@ -153,7 +155,7 @@ function refuseWithoutMaster(topology: Topology, replica: ClusterNode, master: C
   if (replica.view?.masterLinkUp === false) {
     throw new TribError(
       'unsafe',
-      `${nameOfNode(replica)} is not connected to its master ${nameOfNode(master)}.`,
+      say`${mention(replica)} is not connected to its master ${mention(master)}.`,
       {
         reason: 'replica-not-ready',
         node: nameOfNode(replica),

@@ -7,6 +7,7 @@ import { nameOfId, type Topology } from '../../cluster/model/topology.ts';
 import { requireZones, withZones, zoneWarnings } from '../../cluster/model/zones.ts';
 import type { Context } from '../../context/context.ts';
 import type { ZonedOptions } from '../../context/options.ts';
+import { say, type Text } from '../../core/text.ts';
 import { continueEarlier, resumeEarlier } from '../../engine/requests/resume-earlier.ts';
 import { runRequest } from '../../engine/requests/run-request.ts';
 import { outageWaitMs, surveySettled } from '../../engine/settle.ts';
@@ -14,6 +15,7 @@ import { withContext } from '../../engine/with-context.ts';
 import { finishedWithoutMoves, note, type TribEvent, warning } from '../../events/events.ts';
 import { promotedBy } from '../../plan/follow-failovers.ts';
 import { refTo } from '../../plan/steps/step-kind.ts';
+import { mention } from '../../protocol/text/addresses.ts';
 import { planOrExplain } from '../../survey/explain-node.ts';
 import { nodeNamed, withNamedNode } from '../../survey/named-node.ts';
 import { unlessSentinel } from '../../survey/survey.ts';
@@ -72,7 +74,7 @@ export function failover(options: FailoverOptions): AsyncGenerator<TribEvent, vo
     if (earlier?.saved.steps.some((step) => promotedBy(step) === replica.id) && replica.slotCount > 0)
       return void (yield yield* continueEarlier(earlier.saved, context));
     if (wasElectedMeanwhile(topology, request)) {
-      yield note(`${nameOfId(topology, request.replicaId)} has been promoted already.`);
+      yield note(say`${mention(nameOfId(topology, request.replicaId))} has been promoted already.`);
       yield finishedWithoutMoves('failover', true, 0);
       return;
     }
@@ -98,7 +100,7 @@ async function untilHandoverPossible(
   const id = 'replicaId' in request ? (await nodeNamed(context, topology, request.replicaId)).id : undefined;
   // A survey may ask the replica before its copy and the master after it, so a link that is down gets time after each copy.
   let [copiedMs, surveyBeganMs] = [0, 0];
-  const whyUnsettled = (now: Topology, elapsedMs: number): string[] => {
+  const whyUnsettled = (now: Topology, elapsedMs: number): Text[] => {
     const replicas = now.nodes.filter((node) => id === undefined || node.id === id);
     const reasons = copiesUnderWay(now, replicas, surveyBeganMs - copiedMs);
     if (copiesUnderWay(now, replicas).length > 0) copiedMs = elapsedMs;

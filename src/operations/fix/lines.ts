@@ -7,14 +7,13 @@ import { shortenLists } from '../../cli/views/long-lists.ts';
 import type { EventOf, Output } from '../../cli/views/output.ts';
 import { movedText } from '../../cli/views/plan-lines.ts';
 import { notice } from '../../cli/views/terminal/text.ts';
-import { nameOfNode } from '../../cluster/model/topology.ts';
-import { joinText } from '../../core/advice.ts';
 import { sumOf } from '../../core/collections.ts';
 import { counted } from '../../core/counted.ts';
 import { keyLines } from '../../core/key-lines.ts';
+import { joinText, say, type Text } from '../../core/text.ts';
 import type { Step } from '../../plan/plan.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
-import { formatAddress } from '../../protocol/text/addresses.ts';
+import { formatAddress, mention } from '../../protocol/text/addresses.ts';
 import { slotReportLines } from '../check/lines.ts';
 
 export const output: Output = {
@@ -30,7 +29,7 @@ export const output: Output = {
       if (node?.slotCount !== 0 || other !== undefined)
         return { heading: 'Repair the cluster', steps: 'always' };
       return {
-        heading: `Make ${nameOfNode(node)} a cluster of one node`,
+        heading: say`Make ${mention(node)} a cluster of one node`,
         steps: 'always',
         notes: [
           'It is in no cluster yet. For a cluster of several nodes, use trib create or trib add-node instead.',
@@ -45,7 +44,7 @@ export const output: Output = {
     },
     on: {
       'keys-differ'({ slot, keys, nodes }, session) {
-        const text = `Slot ${slot}: ${counted(keys.length, 'key')} ${keys.length === 1 ? 'has' : 'have'} different values on ${nodes.map(formatAddress).join(' and ')}. Nothing was overwritten:`;
+        const text = say`Slot ${slot}: ${counted(keys.length, 'key')} ${keys.length === 1 ? 'has' : 'have'} different values on ${joinText(nodes.map(mention), ' and ')}. Nothing was overwritten:`;
         return notice('warning', shortenLists(joinText([text, ...keyLines(keys)]), session.width), session);
       },
     },
@@ -73,11 +72,11 @@ function furtherConflicts(events: readonly EventOf<'keys-differ'>[]): string {
   return `${counted(keys, 'more key')} in ${counted(slots, 'slot')} ${keys === 1 ? 'has' : 'have'} different values on two nodes. Nothing was overwritten. To list all keys, add --json.`;
 }
 
-function differLines({ slot, database, keys, nodes }: EventOf<'keys-differ'>): string[] {
-  const [served, other] = nodes.map(formatAddress);
+function differLines({ slot, database, keys, nodes }: EventOf<'keys-differ'>): Text[] {
+  const holders = joinText(nodes.map(mention), ' and ');
   const place = database === 0 ? '' : ` of database ${database}`;
   return [
-    `[ERR] Slot ${slot} was not repaired: ${counted(keys.length, 'key')}${place} ${keys.length === 1 ? 'has' : 'have'} different values on ${served} and ${other}.`,
+    say`[ERR] Slot ${slot} was not repaired: ${counted(keys.length, 'key')}${place} ${keys.length === 1 ? 'has' : 'have'} different values on ${holders}.`,
     ...keyLines(keys),
   ];
 }

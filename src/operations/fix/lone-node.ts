@@ -2,8 +2,10 @@
 
 import type { ClientPool } from '../../client/pool.ts';
 import { nameOfNode, type Topology } from '../../cluster/model/topology.ts';
-import { advice, asAlternative, say } from '../../core/advice.ts';
+import { advice, asAlternative } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
+import { say } from '../../core/text.ts';
+import { mention } from '../../protocol/text/addresses.ts';
 import { isRoutable } from '../../protocol/text/ips.ts';
 import { askNetwork } from '../../survey/peer-address.ts';
 import { findSidecar } from '../../survey/sidecar.ts';
@@ -20,16 +22,20 @@ export async function refuseLoneBehindSidecar(pool: ClientPool, { nodes }: Topol
   // If CONFIG is denied, a routable address in the node's own line is taken as cluster-announce-ip.
   if (isRoutable(node.ip) && (await askNetwork(pool.at(node))) === undefined) return;
   const name = nameOfNode(node);
-  throw new TribError('unsafe', `${name} knows no other node, and would get all slots. ${sidecar.message}`, {
-    reason: 'cluster-unhealthy',
-    node: name,
-    unchanged: true,
-    hint: [
-      ...sidecar.remedies,
-      say`Then create the cluster from all its nodes: ${advice`trib create ${name} HOST:PORT HOST:PORT...`}`,
-      asAlternative(
-        say`For a cluster of this node alone: ${advice`trib create ${name} --allow-few-masters`}`,
-      ),
-    ],
-  });
+  throw new TribError(
+    'unsafe',
+    say`${mention(name)} knows no other node, and would get all slots. ${sidecar.message}`,
+    {
+      reason: 'cluster-unhealthy',
+      node: name,
+      unchanged: true,
+      hint: [
+        ...sidecar.remedies,
+        say`Then create the cluster from all its nodes: ${advice`trib create ${name} HOST:PORT HOST:PORT...`}`,
+        asAlternative(
+          say`For a cluster of this node alone: ${advice`trib create ${name} --allow-few-masters`}`,
+        ),
+      ],
+    },
+  );
 }

@@ -1,20 +1,22 @@
 /** Finds slots that another trib, another tool or the servers are moving, so that a repair leaves them alone. */
 
-import { nameOfId, nameOfNode, type Topology } from '../../cluster/model/topology.ts';
+import { nameOfId, type Topology } from '../../cluster/model/topology.ts';
 import { migrationsIn } from '../../cluster/slots/migrations.ts';
 import { openSlotsOf } from '../../cluster/slots/replica-slots.ts';
 import { answeringMasters, claimantsBySlot, slotsInDoubt } from '../../cluster/slots/slot-facts.ts';
+import { say, type Text } from '../../core/text.ts';
 import type { JobContext } from '../../jobs/job.ts';
 import { describeJob } from '../../jobs/job-text.ts';
 import { findMovers, type Mover } from '../../jobs/other-tools.ts';
 import { otherSlotJobs } from '../../jobs/refuse-beside-jobs.ts';
 import { hasSilentJob } from '../../jobs/running-jobs.ts';
-import { formatRanges, SlotSet } from '../../protocol/slots/slot-set.ts';
+import { SlotSet, slotList } from '../../protocol/slots/slot-set.ts';
+import { mention } from '../../protocol/text/addresses.ts';
 
 export interface ExternalMigrations {
   readonly slots: SlotSet;
   /** Which process moves the slots that look broken, a sentence each. */
-  readonly reasons: readonly string[];
+  readonly reasons: readonly Text[];
 }
 
 export const noMoves: ExternalMigrations = { slots: new SlotSet(), reasons: [] };
@@ -49,22 +51,20 @@ export async function findExternalMigrations(
   const reasons = groups.flatMap(({ slots, reason }) => {
     const broken = new SlotSet([...slots].filter((slot) => doubtful.has(slot) && !moving.has(slot)));
     for (const slot of slots) moving.add(slot);
-    return broken.size === 0
-      ? []
-      : [`Slots ${formatRanges(broken.ranges(), ',')} are being moved: ${reason}`];
+    return broken.size === 0 ? [] : [say`Slots ${slotList(broken.ranges())} are being moved: ${reason}`];
   });
   return { topology, moving: { slots: moving, reasons } };
 }
 
 interface Group {
   readonly slots: SlotSet;
-  readonly reason: string;
+  readonly reason: Text;
 }
 
 function ofServers(topology: Topology): Group[] {
   return (migrationsIn(topology) ?? []).map(({ slots, sourceId, targetId }) => ({
     slots: SlotSet.fromRanges(slots),
-    reason: `${nameOfId(topology, sourceId)} migrates them to ${nameOfId(topology, targetId)} atomically.`,
+    reason: say`${mention(nameOfId(topology, sourceId))} migrates them to ${mention(nameOfId(topology, targetId))} atomically.`,
   }));
 }
 
@@ -91,6 +91,6 @@ function ofMover({ node, address }: Mover, before: Topology, now: Topology): Gro
   const slots = [...slotsInDoubt(now)].filter((slot) => claimants[slot]?.some(({ id }) => ends.has(id)));
   return {
     slots: new SlotSet(slots),
-    reason: `another tool is connected to ${nameOfNode(node)} from ${address}.`,
+    reason: say`another tool is connected to ${mention(node)} from ${address}.`,
   };
 }

@@ -10,22 +10,18 @@ import {
   seemsJustFailed,
   stateOf,
 } from '../../cluster/model/node-state.ts';
-import {
-  type ClusterNode,
-  lineIn,
-  nameOfNode,
-  namesOf,
-  type Topology,
-} from '../../cluster/model/topology.ts';
+import { type ClusterNode, lineIn, namesOf, type Topology } from '../../cluster/model/topology.ts';
 import { orphanedTargets } from '../../cluster/outages/broken-moves.ts';
 import { MastersUnreachable } from '../../cluster/outages/masters-unreachable.ts';
 import { type Outage, type Recovery, replacesUnreachable } from '../../cluster/outages/recovery.ts';
 import { seedsOf } from '../../cluster/remedies/remedy.ts';
-import { advice, asAlternative, say } from '../../core/advice.ts';
+import { advice, asAlternative } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
+import { say, type Text } from '../../core/text.ts';
 import { promotionStep } from '../../move/recovery/plan-shards.ts';
 import { type NodeRef, refTo, type Step } from '../../plan/plan.ts';
 import { replicateStep } from '../../plan/steps/replicate.ts';
+import { mention } from '../../protocol/text/addresses.ts';
 
 /** Throws a TribError ("unsafe") if the operator has to act first. Its hint is the advice of `trib check`. */
 export function refuseRecovery(topology: Topology, recovery: Recovery, withUnreachable: boolean): void {
@@ -38,9 +34,9 @@ export function refuseRecovery(topology: Topology, recovery: Recovery, withUnrea
           asAlternative(say`Otherwise see: ${advice`trib check ${seedsOf(topology)}`}`),
         ]
       : explainInParts(topology, findProblems(topology));
-  if (typeof obstacle === 'string')
+  if (!Array.isArray(obstacle))
     throw new TribError('unsafe', obstacle, { reason: 'cluster-unhealthy', hint });
-  const message = `These masters are unreachable and may hold the only copy of some keys: ${namesOf(obstacle)}.`;
+  const message = say`These masters are unreachable and may hold the only copy of some keys: ${namesOf(obstacle)}.`;
   throw new MastersUnreachable(message, obstacle.length, hint);
 }
 
@@ -49,27 +45,27 @@ function whyNotRecover(
   topology: Topology,
   recovery: Recovery,
   withUnreachable: boolean,
-): string | ClusterNode[] | undefined {
+): Text | ClusterNode[] | undefined {
   const { outages, isPartitioned } = recovery;
   const running = outages.flatMap(({ decision }) => (decision.action === 'wait' ? [decision.node] : []));
   const refusing = running.find(({ refusal, view }) => (refusal ?? view?.countFailure) !== undefined);
   if (refusing !== undefined)
-    return `${nameOfNode(refusing)} ${describeState(topology, refusing)}. A repair without it could lose its keys.`;
+    return say`${mention(refusing)} ${describeState(topology, refusing)}. A repair without it could lose its keys.`;
   const silent = outages.flatMap((outage) =>
     replacesUnreachable(topology, outage) ? (outage.master ?? []) : [],
   );
   if (silent.length > 0 && !withUnreachable) {
     const others = topology.nodes.filter(({ view }) => view === undefined);
     return isCutOff(topology)
-      ? `${nameOfNode({ address: topology.seed })} cannot reach any of the ${others.length} other nodes (${namesOf(others)}).`
+      ? say`${mention({ address: topology.seed })} cannot reach any of the ${others.length} other nodes (${namesOf(others)}).`
       : silent;
   }
   for (const node of running) {
     if (seemsJustFailed(topology, node))
-      return `${nameOfNode(node)} ${describeState(topology, node)}. Until they flag it as failing, its slots stay with it.`;
+      return say`${mention(node)} ${describeState(topology, node)}. Until they flag it as failing, its slots stay with it.`;
     const peer = peerConnectedTo(topology, node);
     if (peer !== undefined)
-      return `${nameOfNode(node)} does not answer trib, but ${nameOfNode(peer)} is connected to it. Reassigning its slots would lose their keys.`;
+      return say`${mention(node)} does not answer trib, but ${mention(peer)} is connected to it. Reassigning its slots would lose their keys.`;
   }
   if (isPartitioned) return 'The nodes cannot agree on a repair while the network separates them.';
   const hasMaster = topology.nodes.some((node) => isUp(node) && node.role === 'master');

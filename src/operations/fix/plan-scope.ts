@@ -4,8 +4,9 @@ import type { Topology } from '../../cluster/model/topology.ts';
 import { planRecovery } from '../../cluster/outages/recovery.ts';
 import { seedsOf } from '../../cluster/remedies/remedy.ts';
 import { answeringMasters } from '../../cluster/slots/slot-facts.ts';
-import { advice, say } from '../../core/advice.ts';
+import { advice } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
+import { say } from '../../core/text.ts';
 import { describeStep, type Plan, type Step } from '../../plan/plan.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
 
@@ -31,7 +32,7 @@ export function refuseEscalation(plan: Plan, approved: Topology, now: Topology):
   if (step === undefined) return;
   throw new TribError(
     'unsafe',
-    `The cluster changed during the repair. The next step was not approved: ${describeStep(step)}.`,
+    say`The cluster changed during the repair. The next step was not approved: ${describeStep(step)}.`,
     {
       reason: 'plan-outdated',
       hint: say`See what has happened: ${advice`trib check ${seedsOf(now)}`}`,

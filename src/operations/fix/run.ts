@@ -21,9 +21,10 @@ import { type SlotFacts, slotsInDoubt, slotsWithStrays } from '../../cluster/slo
 import { reportSlots } from '../../cluster/slots/slot-report.ts';
 import { type Context, withOptions } from '../../context/context.ts';
 import type { SeededOptions } from '../../context/options.ts';
-import { advice, adviceKey, hintText, type Remedy, say, type Text } from '../../core/advice.ts';
+import { advice, adviceKey, hintText, type Remedy } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
 import { escapeKey } from '../../core/escape.ts';
+import { say, type Text } from '../../core/text.ts';
 import { type Confirming, confirmRequest } from '../../engine/requests/confirm.ts';
 import { runPlan } from '../../engine/run-plan.ts';
 import { outageWaitMs } from '../../engine/settle.ts';
@@ -95,7 +96,7 @@ function refuseContradictions(options: FixOptions): void {
   if (deleteOldCopies && searchOwners)
     throw new TribError(
       'usage',
-      '--delete-old-copies deletes keys that --search-multiple-owners would move: give only one of them.',
+      say`--delete-old-copies deletes keys that --search-multiple-owners would move: give only one of them.`,
     );
 }
 
@@ -368,7 +369,7 @@ class Repair {
       );
     yield* await refusalNotes(this.#context.pool, topology);
     const fault = addressFault(topology);
-    if (fault !== undefined) yield warning(`Not repaired: ${fault.cause}. ${fault.remedy}.`);
+    if (fault !== undefined) yield warning(say`Not repaired: ${fault.cause}. ${fault.remedy}.`);
     const ok =
       healthy && !areKept && this.#left.size + this.#oldCopies.length === 0 && plan.steps.length === 0;
     if (ok && this.#lastRound) yield* confirmRequest({ ...this.#lastRound, after: topology }, this.#context);

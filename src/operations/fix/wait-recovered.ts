@@ -7,8 +7,9 @@ import { planRecovery } from '../../cluster/outages/recovery.ts';
 import { isPropagating } from '../../cluster/slots/disagreement.ts';
 import { slotsInDoubt } from '../../cluster/slots/slot-facts.ts';
 import type { Context } from '../../context/context.ts';
-import { advice, say } from '../../core/advice.ts';
+import { advice } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
+import { say, type Text } from '../../core/text.ts';
 import { DataWait, joinLimit } from '../../data-wait/wait.ts';
 import { type Worker, workersIn } from '../../data-wait/workers.ts';
 import { recoverySteps } from './plan-recovery.ts';
@@ -33,12 +34,12 @@ export async function untilRecovered(resurvey: () => Promise<Topology>, context:
     return why && wait.show(why);
   });
   if (reason === undefined || context.signal.aborted) return;
-  throw new TribError('timeout', `The cluster has not recovered: ${reason}.`, {
+  throw new TribError('timeout', say`The cluster has not recovered: ${reason}.`, {
     hint: say`To see why, use ${advice`trib check`}.`,
   });
 }
 
-function whyNotYet(topology: Topology): string | undefined {
+function whyNotYet(topology: Topology): Text | undefined {
   const nodes = topology.nodes.filter(isUp);
   const { outages, ghosts, reconnect } = planRecovery(topology);
   // The next round repairs these; until then nodes may refuse clients.

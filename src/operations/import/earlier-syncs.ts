@@ -1,15 +1,16 @@
 /** Keeps a sync from deleting the keys that an import has moved, because the source no longer has them. */
+
 import { SavedPlans } from '../../cli/runs/saved-plans.ts';
 import { TribError } from '../../core/errors.ts';
 import { reasonOf } from '../../core/file-errors.ts';
+import { say } from '../../core/text.ts';
 import { note, type TribEvent, warning } from '../../events/events.ts';
 import type { Step } from '../../plan/plan.ts';
 import { syncsFrom } from '../../sync/checkpoint.ts';
 
 type Sync = ReturnType<typeof syncsFrom>[number];
 
-const ofOtherCluster =
-  'This machine has synced that source to another cluster. If that sync runs or is continued, it deletes the imported keys there too. To keep them on the source, add --copy.';
+const ofOtherCluster = say`This machine has synced that source to another cluster. If that sync runs or is continued, it deletes the imported keys there too. To keep them on the source, add --copy.`;
 
 /**
  * Deletes the progress of syncs to the same cluster. Without it, a sync cannot show that the keys are its copies, and

@@ -2,9 +2,10 @@
 
 import { ifFailed } from '../../client/command.ts';
 import type { NodeClient } from '../../client/node-client.ts';
-import { advice, asAlternative, say } from '../../core/advice.ts';
+import { advice, asAlternative } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
-import { formatAddress } from '../../protocol/text/addresses.ts';
+import { say } from '../../core/text.ts';
+import { formatAddress, mention } from '../../protocol/text/addresses.ts';
 import { fieldsOf } from '../../protocol/text/fields.ts';
 import { serverHasBug } from '../../protocol/text/server-bugs.ts';
 import { brandedVersion } from '../../protocol/text/server-replies.ts';
@@ -26,7 +27,7 @@ export async function refuseLoggedPassword(
   const name = formatAddress(source.address);
   throw new TribError(
     'unsafe',
-    `The source ${name} runs ${brandedVersion(info)}, which would write the password of the cluster to its slow log.`,
+    say`The source ${mention(name)} runs ${brandedVersion(info)}, which would write the password of the cluster to its slow log.`,
     {
       reason: 'incompatible',
       hint: [

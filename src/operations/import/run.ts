@@ -9,13 +9,14 @@ import { counted } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
 import type { Selection } from '../../core/selection.ts';
 import { normalSelection } from '../../core/selection.ts';
+import { say } from '../../core/text.ts';
 import { resumeEarlier } from '../../engine/requests/resume-earlier.ts';
 import { runRequest } from '../../engine/requests/run-request.ts';
 import { surveySettled } from '../../engine/settle.ts';
 import { withContext } from '../../engine/with-context.ts';
 import { note, type TribEvent, warning } from '../../events/events.ts';
 import { defaultMoveOptions, type MoveOptions } from '../../plan/plan.ts';
-import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
+import { type Address, formatAddress, mention } from '../../protocol/text/addresses.ts';
 import type { DatabaseKeys } from '../../protocol/text/info.ts';
 import { lackingDatabases } from '../../survey/databases.ts';
 import { emptyDatabase, noSuchDatabase } from '../../transfer/live/from-db.ts';
@@ -82,7 +83,7 @@ export function importKeys(
       const behind = await masterBehind(sources, options.source, options.fromMaster);
       source = behind.server;
       if (behind.name !== undefined)
-        yield note(`The keys come from ${formatAddress(source.address)}, the master of ${behind.name}.`);
+        yield note(say`The keys come from ${mention(source.address)}, the master of ${behind.name}.`);
       const found = await inspectSource(sources, source);
       await refuseReplica(sources, source);
       const masters = slotHolders(topology).map((node) => context.pool.at(node));

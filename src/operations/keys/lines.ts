@@ -7,6 +7,7 @@ import { byteCount } from '../../core/byte-count.ts';
 import { counted } from '../../core/counted.ts';
 import { roughly } from '../../core/duration.ts';
 import type { BigKey, HeatMethod, HeavyKey, HotKey, KeyReport, PrefixRow } from '../../plan/key-reports.ts';
+import { mention } from '../../protocol/text/addresses.ts';
 import { escapedName } from './names.ts';
 import { sumOf } from './prefixes.ts';
 
@@ -58,7 +59,7 @@ function ofHottest(keys: readonly HotKey[], method: HeatMethod, session: Session
       cells: keys.map(({ database }) => (showsDatabase ? String(database) : '')),
     },
     { head: 'SLOT', align: 'right', cells: keys.map(({ slot }) => String(slot)) },
-    { head: 'MASTER', cells: keys.map(({ master }) => master) },
+    { head: 'MASTER', cells: keys.map(({ master }) => mention(master)) },
   ];
 }
 
@@ -68,7 +69,7 @@ function ofHeaviest(keys: readonly HeavyKey[]): Column[] {
     { head: 'KEY', cells: keys.map(escapedName) },
     { ...bytesColumn(rates, true), head: 'BYTES/S' },
     { head: 'SLOT', align: 'right', cells: keys.map(({ slot }) => String(slot ?? '-')) },
-    { head: 'MASTER', cells: keys.map(({ master }) => master) },
+    { head: 'MASTER', cells: keys.map(({ master }) => mention(master)) },
   ];
 }
 
@@ -87,7 +88,7 @@ function ofBiggest(keys: readonly BigKey[], { isTerminal }: Session): Column[] {
       cells: keys.map(({ database }) => (showsDatabase ? String(database) : '')),
     },
     { head: 'SLOT', align: 'right', spare: 1, cells: keys.map(({ slot }) => String(slot)) },
-    { head: 'MASTER', cells: keys.map(({ master }) => master) },
+    { head: 'MASTER', cells: keys.map(({ master }) => mention(master)) },
   ];
 }
 

@@ -4,7 +4,9 @@ import { continueDocument, isOutputRead } from '../../cli/process/standard-strea
 import { type Session, writeJson } from '../../cli/session.ts';
 import { eventLine } from '../../cli/views/data.ts';
 import { type Mark, marked } from '../../cli/views/marks.ts';
-import { adviceKey, type Text } from '../../core/advice.ts';
+import { adviceKey } from '../../core/advice.ts';
+import { rendered } from '../../core/render.ts';
+import { say, type Text } from '../../core/text.ts';
 import type { TribEvent } from '../../events/events.ts';
 import type { ListedKey } from '../../plan/key-reports.ts';
 import { escapedName } from './names.ts';
@@ -41,7 +43,7 @@ async function showJson(events: Events, listsNames: boolean, session: Session): 
         session.write(event.keys.map((key) => `    ${JSON.stringify(key)}`).join(',\n'));
         hasBegun = true;
       }
-      if (event.type === 'note') notes.push({ severity: event.severity, message: event.message });
+      if (event.type === 'note') notes.push({ severity: event.severity, message: rendered(event.message) });
       if (event.type === 'keys-counted') Object.assign(report, { ...event, type: undefined });
     }
   } finally {
@@ -74,7 +76,7 @@ async function showText(list: List, listsNames: boolean, session: Session): Prom
       line?.show(event);
       if (event.type === 'keys-listed' && event.keys.length > 0) print(event.keys.map(nameLine));
       if (event.type === 'note') tell(event.severity, event.message);
-      if (event.type === 'retrying') tell('warning', `${event.reason} (trying again)`);
+      if (event.type === 'retrying') tell('warning', say`${event.reason} (trying again)`);
       if (event.type === 'keys-counted' && !listsNames)
         print((await import('./lines.ts')).reportLines(event, session));
     }

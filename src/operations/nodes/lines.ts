@@ -13,7 +13,7 @@ export const reportBy = (sort: SortKey | undefined): Report => ({
   async text(topology, session) {
     if (session.isTerminal)
       return lines((await import('../../cli/views/terminal/nodes.ts')).nodesLines(topology, session, sort));
-    return lines(tableLines(nodeTable(topology, sort))) + migrationLines(topology);
+    return lines([...tableLines(nodeTable(topology, sort)), ...migrationLines(topology)]);
   },
   data: (topology) => clusterData(topology, sortedNodes(topology, sort)),
   group: {

@@ -24,10 +24,11 @@ import { refuseMore, wrongWords } from '../../cli/usage/words.ts';
 import { marked, writeWarning } from '../../cli/views/marks.ts';
 import { writeResult } from '../../cli/views/result.ts';
 import { tableLines } from '../../cli/views/table.ts';
-import { capital } from '../../cli/views/terminal/text.ts';
-import { advice, say } from '../../core/advice.ts';
+import { advice } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
 import { homeFolder } from '../../core/home-folders.ts';
+import { capital } from '../../core/sentence.ts';
+import { say } from '../../core/text.ts';
 import { chosenDatabase, formatAddress, parseEndpoints } from '../../protocol/text/addresses.ts';
 import { zonesFlags, zonesIn } from '../topology/zones-flag.ts';
 
@@ -121,7 +122,10 @@ async function add(profile: Profile, replace: boolean, session: Session): Promis
   const { name } = profile;
   await changeProfiles((document, names) => {
     if (!replace && names.includes(name))
-      throw new TribError('usage', `The profile "${name}" exists already. To overwrite it, add --replace.`);
+      throw new TribError(
+        'usage',
+        say`The profile "${name}" exists already. To overwrite it, add --replace.`,
+      );
     const fields = document.createNode(
       fieldsOf({ ...profile, settings: withPaths(profile.settings, fromHome) }),
     );

@@ -11,6 +11,7 @@ import { byteCount } from '../../core/byte-count.ts';
 import { groupBy } from '../../core/collections.ts';
 import { counted } from '../../core/counted.ts';
 import { shortList, span } from '../../core/short-list.ts';
+import { say, type Text } from '../../core/text.ts';
 import type { TribEvent } from '../../events/events.ts';
 import {
   type MoveSlots,
@@ -21,7 +22,7 @@ import {
 } from '../../plan/plan.ts';
 import { countMovedSlots } from '../../plan/slots-of-plan.ts';
 import { stepsOf } from '../../plan/steps/kinds.ts';
-import { formatAddress, sameAddress } from '../../protocol/text/addresses.ts';
+import { formatAddress, mention, sameAddress } from '../../protocol/text/addresses.ts';
 
 /** With more masters, a terminal names only those that change most. */
 const maxRows = 10;
@@ -40,10 +41,10 @@ export const output: Output<RebalancePlan> = {
   terminal: { preview, ending: (event) => `Moved ${movedText(event)} in` },
 };
 
-function planned(plan: Plan, topology: Topology): string[] {
+function planned(plan: Plan, topology: Topology): Text[] {
   if (plan.operation !== 'rebalance') return [];
   const notes = [...leftOut(plan, topology).map(leftOutText), ...offLines(plan)].map(
-    (line) => `[NOTE] ${line}`,
+    (line) => say`[NOTE] ${line}`,
   );
   if (plan.steps.length === 0) return [nothingToDo(plan), ...notes];
   const weight = plan.shares.reduce((sum, share) => sum + share.weight, 0);
@@ -65,12 +66,12 @@ function shareLine({ node, before, after }: PlannedShare, { by }: RebalancePlan)
   return `    ${formatAddress(node.address)}: ${amount(before, by)} -> ${amount(after, by)}`;
 }
 
-function offLines({ shares, by }: RebalancePlan): string[] {
+function offLines({ shares, by }: RebalancePlan): Text[] {
   return shares
     .filter(({ isOff }) => isOff)
     .map(
       ({ node, after }) =>
-        `${formatAddress(node.address)} stays at ${amount(after, by)}, outside the threshold: a slot cannot be divided.`,
+        say`${mention(node.address)} stays at ${amount(after, by)}, outside the threshold: a slot cannot be divided.`,
     );
 }
 
@@ -84,8 +85,8 @@ function leftOut({ shares }: RebalancePlan, topology: Topology): string[] {
     .map(nameOfNode);
 }
 
-function leftOutText(name: string): string {
-  return `${name} has no slots and gets none without --use-empty-masters.`;
+function leftOutText(name: string): Text {
+  return say`${mention(name)} has no slots and gets none without --use-empty-masters.`;
 }
 
 function amount(value: number, by: RebalancePlan['by']): string {
@@ -169,16 +170,16 @@ class RebalanceProgress {
   }
 }
 
-function previewNotes(plan: RebalancePlan, topology: Topology): string[] {
+function previewNotes(plan: RebalancePlan, topology: Topology): Text[] {
   const off = plan.shares.filter(({ isOff }) => isOff).map(({ node }) => nameOfRef(node));
   const outside = `outside the threshold of ${plan.thresholdPercent}%: a slot cannot be divided.`;
   const empty = leftOut(plan, topology);
   return [
     ...(off.length > maxNotes
-      ? [`${shortList(off)} stay ${outside}`]
-      : off.map((name) => `${name} stays ${outside}`)),
+      ? [say`${shortList(off.map(mention))} stay ${outside}`]
+      : off.map((name) => say`${mention(name)} stays ${outside}`)),
     ...(empty.length > maxNotes
-      ? [`${shortList(empty)} have no slots and get none without --use-empty-masters.`]
+      ? [say`${shortList(empty.map(mention))} have no slots and get none without --use-empty-masters.`]
       : empty.map(leftOutText)),
   ];
 }
@@ -251,7 +252,7 @@ function preview(plan: RebalancePlan, topology: Topology): Preview {
     table: [
       {
         head: 'master',
-        cells: rows.map((row) => (row.length === 1 ? nameOfRef(row[0].node) : counted(row.length, 'other'))),
+        cells: rows.map((row) => (row.length === 1 ? mention(row[0].node) : counted(row.length, 'other'))),
       },
       {
         head: 'weight',

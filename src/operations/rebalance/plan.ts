@@ -4,8 +4,9 @@
  * clusterManagerCommandRebalance.
  */
 
-import { inOrder, nameOfNode, nodeById, type Topology } from '../../cluster/model/topology.ts';
+import { inOrder, nodeById, type Topology } from '../../cluster/model/topology.ts';
 import { TribError } from '../../core/errors.ts';
+import { say } from '../../core/text.ts';
 import { balance, type Weighted } from '../../plan/balance.ts';
 import { refuseTransfers } from '../../plan/obstacles.ts';
 import type { SlotLoads } from '../../plan/pick-slots.ts';
@@ -19,6 +20,7 @@ import {
 } from '../../plan/plan.ts';
 import { type Room, weightedByLimits } from '../../plan/room.ts';
 import { SLOT_COUNT } from '../../protocol/slots/key-slot.ts';
+import { mention } from '../../protocol/text/addresses.ts';
 import { stepsToMove } from '../reshard/plan.ts';
 
 export interface RebalanceRequest {
@@ -97,7 +99,7 @@ export function refuseUselessWeights(weighted: readonly Weighted[]): void {
   if (tiny === undefined) return;
   throw new TribError(
     'usage',
-    `The weight ${tiny.weight} of ${nameOfNode(tiny.node)} is too small compared to the others: it would have no slots.`,
+    say`The weight ${tiny.weight} of ${mention(tiny.node)} is too small compared to the others: it would have no slots.`,
     { hint: 'Use a greater weight, or 0 to move all its slots away.' },
   );
 }

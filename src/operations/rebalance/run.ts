@@ -6,7 +6,6 @@ import { findProblems } from '../../cluster/findings/health.ts';
 import {
   type ClusterNode,
   nameOfId,
-  nameOfNode,
   nodeById,
   slotOwners,
   type Topology,
@@ -15,10 +14,11 @@ import { advisedPromotions } from '../../cluster/placement/master-spread.ts';
 import { seedsOf } from '../../cluster/remedies/remedy.ts';
 import type { Context } from '../../context/context.ts';
 import type { SeededOptions } from '../../context/options.ts';
-import { advice, say } from '../../core/advice.ts';
+import { advice } from '../../core/advice.ts';
 import { filterAsync, groupBy } from '../../core/collections.ts';
 import { TribError } from '../../core/errors.ts';
 import { escapeKey } from '../../core/escape.ts';
+import { say } from '../../core/text.ts';
 import {
   hasMovedPart,
   resumeEarlier,
@@ -34,8 +34,8 @@ import type { SlotLoads } from '../../plan/pick-slots.ts';
 import { isLoadUnit, type RebalancePlan, type Step } from '../../plan/plan.ts';
 import { masterNow, shardsIn } from '../../plan/shards.ts';
 import { stepsOf } from '../../plan/steps/kinds.ts';
-import { nameOfRef } from '../../plan/steps/step-kind.ts';
 import { hashTagOf } from '../../protocol/slots/key-slot.ts';
+import { mention } from '../../protocol/text/addresses.ts';
 import { versionFrom } from '../../protocol/text/server-replies.ts';
 import { allowMigration, maySetConfig } from '../../steps/temporary-settings.ts';
 import { askSettings } from '../../survey/ask-settings.ts';
@@ -128,7 +128,7 @@ async function keepingMasters(
 function ignoredWeight(replica: ClusterNode, weight: number, topology: Topology): TribEvent {
   const master = nameOfId(topology, replica.masterId ?? '');
   return warning(
-    `${nameOfNode(replica)} is a replica, so its weight is ignored. To give it to its shard, use --weight ${master}=${weight}.`,
+    say`${mention(replica)} is a replica, so its weight is ignored. To give it to its shard, use --weight ${master}=${weight}.`,
   );
 }
 
@@ -146,7 +146,7 @@ function refuseToRefill({ weights, useEmptyMasters }: RebalanceRequest, start: S
     if (promotedReplica.slotCount === 0 && !useEmptyMasters) continue;
     throw new TribError(
       'unsafe',
-      `${nameOfNode(promotedReplica)} has replaced ${nameOfRef(emptied)}, which an unfinished rebalance was emptying.`,
+      say`${mention(promotedReplica)} has replaced ${mention(emptied)}, which an unfinished rebalance was emptying.`,
       {
         reason: 'unfinished-run',
         unchanged: true,

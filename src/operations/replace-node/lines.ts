@@ -1,18 +1,20 @@
 /** Output of `trib replace-node`. */
 
 import type { Output } from '../../cli/views/output.ts';
-import { nameOfRef } from '../../plan/plan.ts';
+import { say } from '../../core/text.ts';
 import { stepsOf } from '../../plan/steps/kinds.ts';
+import { mention } from '../../protocol/text/addresses.ts';
 import { risksOf } from '../del-node/plan.ts';
 
 export const output: Output = {
   pipe: { success: 'The node was replaced.' },
   terminal: {
     preview({ steps }, topology) {
-      const old = stepsOf(steps, 'forget')[0]?.name ?? 'a node';
+      const [forget] = stepsOf(steps, 'forget');
+      const old = forget ? mention(forget.name) : 'a node';
       const node = stepsOf(steps, 'join')[0]?.node;
       return {
-        heading: `Replace ${old}${node ? ` with ${nameOfRef(node)}` : ''}`,
+        heading: say`Replace ${old}${node ? say` with ${mention(node)}` : ''}`,
         steps: 'if-several',
         warnings: risksOf(steps, topology),
       };

@@ -15,10 +15,12 @@ import {
   type Topology,
 } from '../../cluster/model/topology.ts';
 import { argumentFor, seedsOf } from '../../cluster/remedies/remedy.ts';
-import { advice, joinText, say, type Text } from '../../core/advice.ts';
+import { advice } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
+import { joinText, say, type Text } from '../../core/text.ts';
 import { refuseNewMembers } from '../../plan/obstacles.ts';
 import { type NodeRef, type PlainPlan, plainPlan, refTo, type Step } from '../../plan/plan.ts';
+import { mention } from '../../protocol/text/addresses.ts';
 import { functionSteps, isEmptyAmong, type JoiningNode, refuseJoiningNode } from '../add-node/plan.ts';
 import { leavingSteps, othersThatAnswer, refuseLoss, seedBeside } from '../del-node/plan.ts';
 
@@ -90,7 +92,7 @@ function awaitsPlaceOf(old: ClusterNode, joiningNode: JoiningNode, topology: Top
 function unknownSuccessor(topology: Topology, old: ClusterNode, node: ClusterNode): TribError {
   return new TribError(
     'unsafe',
-    `${argumentFor(old)} is a dead master without slots, and the nodes do not show which master has replaced it.`,
+    say`${mention(argumentFor(old))} is a dead master without slots, and the nodes do not show which master has replaced it.`,
     { unchanged: true, hint: joinText(stepsWithoutSuccessor(topology, old, nameOfNode(node))) },
   );
 }
@@ -125,7 +127,7 @@ function followingSteps(topology: Topology, old: ClusterNode, node: NodeRef): St
   if (master?.view === undefined) {
     throw new TribError(
       'unsafe',
-      `The master of ${nameOfNode(old)} does not answer, so a new replica cannot synchronize with it.`,
+      say`The master of ${mention(old)} does not answer, so a new replica cannot synchronize with it.`,
       { reason: 'masters-unreachable' },
     );
   }

@@ -9,8 +9,9 @@ import { type ClusterNode, hasAddress, nodeById } from '../../cluster/model/topo
 import { seedsOf } from '../../cluster/remedies/remedy.ts';
 import type { Context } from '../../context/context.ts';
 import type { SeededOptions } from '../../context/options.ts';
-import { advice, type Text } from '../../core/advice.ts';
+import { advice } from '../../core/advice.ts';
 import { filterAsync } from '../../core/collections.ts';
+import type { Text } from '../../core/text.ts';
 import {
   continueEarlier,
   type Earlier,

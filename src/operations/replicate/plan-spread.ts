@@ -12,6 +12,7 @@ import {
 } from '../../cluster/model/topology.ts';
 import { kindsOfPlaces, placeOf } from '../../cluster/placement/master-spread.ts';
 import { canMove, isLinked, spreadingMoves } from '../../cluster/placement/replica-spread.ts';
+import { say, type Text } from '../../core/text.ts';
 import { refuseNewMembers } from '../../plan/obstacles.ts';
 import { type PlainPlan, plainPlan } from '../../plan/plan.ts';
 import { inSafeOrder, waitForCopy } from '../../plan/replica-order.ts';
@@ -45,7 +46,7 @@ function unfinishedCopies(moves: readonly Replicate[], topology: Topology): Repl
 }
 
 /** What spreading leaves as it is, a sentence each. */
-export function limitsOfSpread(topology: Topology): string[] {
+export function limitsOfSpread(topology: Topology): Text[] {
   const moves = spreadingMoves(topology);
   const nodes = inOrder(topology);
   const kinds = kindsOfPlaces(nodes.filter(isUp));
@@ -64,6 +65,6 @@ export function limitsOfSpread(topology: Topology): string[] {
     ),
   };
   return Object.entries(groups).flatMap(([text, own]) =>
-    own.length === 0 ? [] : `${text}: ${namesOf(own)}.`,
+    own.length === 0 ? [] : say`${text}: ${namesOf(own)}.`,
   );
 }

@@ -2,15 +2,16 @@
 
 import { listNodes } from '../../cluster/findings/finding.ts';
 import { isUp } from '../../cluster/model/node-state.ts';
-import { nameOfNode, replicasOf, slotHolders, type Topology } from '../../cluster/model/topology.ts';
+import { replicasOf, slotHolders, type Topology } from '../../cluster/model/topology.ts';
 import { requireZones, withZones, zoneWarnings } from '../../cluster/model/zones.ts';
 import { canSpread, isElectable } from '../../cluster/placement/master-spread.ts';
 import { spreadingMoves } from '../../cluster/placement/replica-spread.ts';
 import { argumentFor, seedsOf } from '../../cluster/remedies/remedy.ts';
 import type { Context } from '../../context/context.ts';
 import type { ZonedOptions } from '../../context/options.ts';
-import { advice, say } from '../../core/advice.ts';
+import { advice } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
+import { say } from '../../core/text.ts';
 import { resumeEarlier, type Start, successorOf } from '../../engine/requests/resume-earlier.ts';
 import { nothingLeftOf, runRequest } from '../../engine/requests/run-request.ts';
 import { surveySettled } from '../../engine/settle.ts';
@@ -19,6 +20,7 @@ import type { TribEvent } from '../../events/events.ts';
 import { note, unchanged, warning } from '../../events/events.ts';
 import { barredBy } from '../../plan/hold-followers.ts';
 import { idsOf, refTo } from '../../plan/steps/step-kind.ts';
+import { mention } from '../../protocol/text/addresses.ts';
 import { planOrExplain } from '../../survey/explain-node.ts';
 import { nodeNamed } from '../../survey/named-node.ts';
 import { planReplicate } from './plan.ts';
@@ -57,7 +59,7 @@ export function replicate(
     if (earlier !== undefined && isUp(node) && node.masterId === successorOf(master, start))
       return yield* runRequest({ ...start, plan: nothingLeftOf(earlier) }, context);
     if (node.masterId === master.id && isUp(node)) {
-      const state = `${nameOfNode(node)} is a replica of ${nameOfNode(master)} already.`;
+      const state = say`${mention(node)} is a replica of ${mention(master)} already.`;
       return yield* unchanged('replicate', state, context.elapsedMs());
     }
     const plan = await planOrExplain(

@@ -12,6 +12,7 @@ import { explainStray, refuseStrayNode, warnOfStray } from '../../cli/usage/stra
 import { unlessWrong } from '../../cli/usage/usage-error.ts';
 import { TribError } from '../../core/errors.ts';
 import { quotedInput } from '../../core/secrets.ts';
+import { say } from '../../core/text.ts';
 import { parseRanges } from '../../plan/slot-ranges.ts';
 import { SLOT_COUNT } from '../../protocol/slots/key-slot.ts';
 import { AskedRequest } from './asked-request.ts';
@@ -24,8 +25,8 @@ const slotCount = custom<number>({
     const isList = /[-,]/.test(input) && unlessWrong(() => parseRanges(input)) !== undefined;
     if (!isList || Number(withoutSeparators(input)) <= SLOT_COUNT)
       return parseWholeNumber(input, { name: 'slots', min: 1, max: SLOT_COUNT });
-    throw new TribError('usage', `--slots takes a number of slots, not ${quotedInput(input)}.`, {
-      hint: `To move the slots with these numbers, use --range ${input} in place of --slots and --from.`,
+    throw new TribError('usage', say`--slots takes a number of slots, not ${quotedInput(input)}.`, {
+      hint: say`To move the slots with these numbers, use --range ${input} in place of --slots and --from.`,
     });
   },
 });

@@ -6,10 +6,12 @@ import { movedText } from '../../cli/views/plan-lines.ts';
 import { shortRanges } from '../../cli/views/terminal/text.ts';
 import { countSlots, nodeById, type Topology } from '../../cluster/model/topology.ts';
 import { counted } from '../../core/counted.ts';
+import { say, type Text } from '../../core/text.ts';
 import { type MoveSlots, nameOfRef, type Plan, type ReshardPlan } from '../../plan/plan.ts';
 import { countMovedSlots } from '../../plan/slots-of-plan.ts';
 import { stepsOf } from '../../plan/steps/kinds.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
+import { mention } from '../../protocol/text/addresses.ts';
 import { fewerSlots } from './plan.ts';
 
 export const output: Output<ReshardPlan> = {
@@ -61,13 +63,13 @@ function preview(plan: ReshardPlan): Preview {
       ? all
       : [...all, { from: `${others.length} others`, slots: others.flatMap(({ slots }) => slots) }];
   const fewer = fewerSlots(plan);
-  const heading = (slots: string): string =>
-    `Move ${slots}${moves[0] ? ` to ${nameOfRef(moves[0].target)}` : ''}`;
+  const heading = (slots: string): Text =>
+    say`Move ${slots}${moves[0] ? say` to ${mention(moves[0].target)}` : ''}`;
   return {
     heading: heading(counted(count, 'slot')),
     beforeAndAfter: { heading },
     table: [
-      { head: 'from', cells: rows.map(({ from }) => from) },
+      { head: 'from', cells: rows.map(({ from }) => mention(from)) },
       { head: 'slots', cells: rows.map(({ slots }) => String(countSlots(slots))), align: 'right' },
       {
         head: '',

@@ -13,11 +13,12 @@ import {
 } from '../../cluster/model/topology.ts';
 import { seedsOf } from '../../cluster/remedies/remedy.ts';
 import { openBetween } from '../../cluster/slots/open-slots.ts';
-import { advice, asAlternative, say } from '../../core/advice.ts';
+import { advice, asAlternative } from '../../core/advice.ts';
 import { sumOf } from '../../core/collections.ts';
 import { counted } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
 import { inProportion } from '../../core/in-proportion.ts';
+import { say } from '../../core/text.ts';
 import { refuseMoves } from '../../plan/obstacles.ts';
 import { type MoveOptions, PLAN_VERSION, type ReshardPlan, refTo, type Step } from '../../plan/plan.ts';
 import { countMovedSlots } from '../../plan/slots-of-plan.ts';
@@ -25,6 +26,7 @@ import { moveStep, type Transfer } from '../../plan/steps/move-slots.ts';
 import { agreementOf } from '../../plan/steps/waits.ts';
 import { SLOT_COUNT } from '../../protocol/slots/key-slot.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
+import { mention } from '../../protocol/text/addresses.ts';
 
 export interface ReshardRequest {
   /** How many slots to move. */
@@ -66,7 +68,7 @@ function refuseTooMany(wanted: number, sources: readonly ClusterNode[], topology
   const drain = advice`trib drain ${seedsOf(topology)} ${only ? nameOfNode(only) : 'NODE'}`;
   throw new TribError(
     'unsafe',
-    `${only ? `${nameOfNode(only)} has` : 'The sources have'} only ${counted(owned, 'slot')}, not ${wanted}.`,
+    say`${only ? say`${mention(only)} has` : 'The sources have'} only ${counted(owned, 'slot')}, not ${wanted}.`,
     {
       unchanged: true,
       hint: [

@@ -4,6 +4,7 @@ import { nodeChoices } from '../../cli/questions/choose-node.ts';
 import { askForOne, askForSome, askForText } from '../../cli/questions/prompts.ts';
 import { type ClusterNode, mastersOf, type Topology } from '../../cluster/model/topology.ts';
 import { TribError } from '../../core/errors.ts';
+import { say } from '../../core/text.ts';
 import type { ReshardPlan } from '../../plan/plan.ts';
 import type { ReshardRequest } from './plan.ts';
 import type { MasterIdOf } from './run.ts';
@@ -105,6 +106,6 @@ function slotsOf({ nodes }: Topology, sources: Sources, targetId: string): numbe
 
 function nothingToGive(): TribError {
   return new TribError('usage', 'No source other than the target has slots.', {
-    hint: 'Name other masters with --from or --to. trib nodes shows their slots.',
+    hint: say`Name other masters with --from or --to. trib nodes shows their slots.`,
   });
 }

@@ -7,7 +7,8 @@ import { mastersOf, nameOfId, nameOfNode, type Topology } from '../../cluster/mo
 import { seedsOf } from '../../cluster/remedies/remedy.ts';
 import type { Context } from '../../context/context.ts';
 import type { SeededOptions } from '../../context/options.ts';
-import { type AdvisedCommand, advice, asAlternative, type Hint, say } from '../../core/advice.ts';
+import { advice, asAlternative, type Hint } from '../../core/advice.ts';
+import { type AdvisedCommand, say, withDetails } from '../../core/text.ts';
 import { resumeEarlier, successorOf } from '../../engine/requests/resume-earlier.ts';
 import { type Planned, runRequest } from '../../engine/requests/run-request.ts';
 import { surveySettled } from '../../engine/settle.ts';
@@ -100,7 +101,10 @@ function howToFree(replica: ClusterNode, topology: Topology): Hint {
   const [name, seed] = [nameOfNode(replica), nameOfId(topology, replica.masterId ?? '')];
   return [
     asAlternative(
-      say`To make it an empty master instead, which costs its shard a replica, remove it and add it again:\n  ${advice`trib del-node ${seed} ${name}`}\n  ${advice`trib add-node ${name} ${seed}`}`,
+      withDetails(
+        'To make it an empty master instead, which costs its shard a replica, remove it and add it again:',
+        [advice`trib del-node ${seed} ${name}`, advice`trib add-node ${name} ${seed}`],
+      ),
     ),
   ];
 }

@@ -5,8 +5,8 @@ import { TribCommand } from '../../cli/base-command.ts';
 import { restartFlags } from '../../cli/flags/restart.ts';
 import { dataLossFlags, evictionFlags, planFlags, riskFlag } from '../../cli/flags/shared.ts';
 import { warnOfSecondAddress } from '../../cli/usage/stray-words.ts';
-import { say } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
+import { withDetails } from '../../core/text.ts';
 import { restartMeansOf } from './exec.ts';
 import { output } from './lines.ts';
 import { restart } from './run.ts';
@@ -36,7 +36,9 @@ export class Restart extends TribCommand {
     const cluster = await clusterOf(words, { asks: this.mayAsk(flags) && !lacksExec });
     if (lacksExec)
       throw new TribError('usage', 'Missing --exec COMMAND, the command that restarts a node.', {
-        hint: say`For example:\n  --exec 'ssh "$TRIB_NODE_HOST" sudo systemctl restart "redis@$TRIB_NODE_PORT"'`,
+        hint: withDetails('For example:', [
+          `--exec 'ssh "$TRIB_NODE_HOST" sudo systemctl restart "redis@$TRIB_NODE_PORT"'`,
+        ]),
       });
     const means = restartMeansOf(flags);
     const question = 'Do you want to restart these nodes?';

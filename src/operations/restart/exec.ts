@@ -8,11 +8,11 @@ import { once } from 'node:events';
 import type { RestartFlags } from '../../cli/flags/restart.ts';
 import { SavedPlans } from '../../cli/runs/saved-plans.ts';
 import type { NodeToRestart, RestartMeans } from '../../context/restart-options.ts';
-import { joinText } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
 import { passwordVariables } from '../../core/password-variables.ts';
 import { terminateGroup } from '../../core/platform/processes.ts';
 import { foreign } from '../../core/secrets.ts';
+import { withDetails } from '../../core/text.ts';
 import { OutputTail } from './output-tail.ts';
 import { PendingFiles } from './pending-files.ts';
 
@@ -58,7 +58,7 @@ async function exec(
   const [code, killedBy] = await once(child, 'exit', { signal });
   if (code === 0) return;
   const how = code === null ? `it was ended by ${killedBy}.` : `exit code ${code}.`;
-  throw new TribError('failed', joinText([how, ...output.lastLines().map(foreign)], '\n  '));
+  throw new TribError('failed', withDetails(how, output.lastLines().map(foreign)));
 }
 
 /** The next run waits for a command that ignores the signal. */

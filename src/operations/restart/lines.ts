@@ -1,10 +1,12 @@
 /** Output of `trib restart`. */
+
 import { marked } from '../../cli/views/marks.ts';
 import type { EventOf, Output } from '../../cli/views/output.ts';
 import { counted } from '../../core/counted.ts';
+import { joinText, say, type Text } from '../../core/text.ts';
 import { nameOfRef, type Step } from '../../plan/plan.ts';
 import { restartedNode } from '../../plan/steps/restart.ts';
-import { formatAddress } from '../../protocol/text/addresses.ts';
+import { mention } from '../../protocol/text/addresses.ts';
 
 export const output: Output = {
   stop: {
@@ -27,7 +29,10 @@ export const output: Output = {
       return {
         heading: `Restart ${nodesIn(steps)}, one at a time`,
         steps: 'always',
-        notes: done.length === 0 ? [] : [`Already restarted, and only checked: ${done.join(', ')}.`],
+        notes:
+          done.length === 0
+            ? []
+            : [say`Already restarted, and only checked: ${joinText(done.map(mention), ', ')}.`],
       };
     },
     on: { 'node-restarted': (event, session) => [marked('done', backLine(event), session)] },
@@ -39,6 +44,6 @@ function nodesIn(steps: readonly Step[]): string {
   return counted(steps.filter(({ kind }) => kind === 'restart').length, 'node');
 }
 
-function backLine({ node, server, keys }: EventOf<'node-restarted'>): string {
-  return `${formatAddress(node)} is back: ${server}, ${counted(keys, 'key')}`;
+function backLine({ node, server, keys }: EventOf<'node-restarted'>): Text {
+  return say`${mention(node)} is back: ${server}, ${counted(keys, 'key')}`;
 }

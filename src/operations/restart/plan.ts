@@ -14,19 +14,15 @@ import {
   whyUnsteady,
 } from '../../cluster/checks/restart-risks.ts';
 import { directRemediesOf } from '../../cluster/findings/diagnosis.ts';
-import {
-  type ClusterNode,
-  inOrder,
-  nameOfNode,
-  replicasOf,
-  type Topology,
-} from '../../cluster/model/topology.ts';
+import { type ClusterNode, inOrder, replicasOf, type Topology } from '../../cluster/model/topology.ts';
 import { seedsOf } from '../../cluster/remedies/remedy.ts';
 import { enabledUsers } from '../../cluster/settings/acl-users.ts';
-import { advice, asState, say } from '../../core/advice.ts';
+import { advice, asState } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
+import { say } from '../../core/text.ts';
 import { type PlainPlan, plainPlan, refTo, type Step } from '../../plan/plan.ts';
 import type { Restart } from '../../plan/steps/restart.ts';
+import { mention } from '../../protocol/text/addresses.ts';
 
 /** Throws a TribError ("unsafe") if the cluster has a problem, or the restart has a risk that was not accepted. */
 export function planRestart(topology: Topology, accepted: AcceptedRisks): PlainPlan {
@@ -77,7 +73,7 @@ function refuseUnsteady(topology: Topology): void {
   throw new TribError('unsafe', '*** Please fix your cluster problems before restarting nodes', {
     reason: blocking.length > 0 ? 'cluster-unhealthy' : 'cluster-unsettled',
     hint: [
-      asState(`${reason}.`),
+      asState(say`${reason}.`),
       ...(directRemedies.length > 0
         ? directRemedies
         : [say`See ${advice`trib check ${seedsOf(topology)}`}.`]),
@@ -89,6 +85,6 @@ function runIdOf(node: ClusterNode): string {
   if (node.view?.runId !== undefined) return node.view.runId;
   throw new TribError(
     'unsafe',
-    `${nameOfNode(node)} reports no run_id, so its restart could not be confirmed.`,
+    say`${mention(node)} reports no run_id, so its restart could not be confirmed.`,
   );
 }

@@ -4,6 +4,7 @@ import { dataLossOf, downtimeOf, whyUnsteady } from '../../cluster/checks/restar
 import { copiesUnderWay } from '../../cluster/model/readiness.ts';
 import { inOrder, type Topology } from '../../cluster/model/topology.ts';
 import type { SeededOptions } from '../../context/options.ts';
+import { distinctTexts, type Text } from '../../core/text.ts';
 import { runPlan } from '../../engine/run-plan.ts';
 import { propagationMs, surveySettled } from '../../engine/settle.ts';
 import { withContext } from '../../engine/with-context.ts';
@@ -34,13 +35,13 @@ export function restart(options: RestartOptions): AsyncGenerator<TribEvent, void
       downtimeOf(topology, node),
       dataLossOf(topology, node),
     ]);
-    for (const message of new Set(risks)) if (message !== undefined) yield warning(message);
+    for (const message of distinctTexts(risks.filter((risk) => risk !== undefined))) yield warning(message);
     yield yield* runPlan(plan, topology, context);
   });
 }
 
 /** Waits for the replicas of a new cluster to connect and for new roles to propagate, but not for a repair. */
-function whyUnsettled(topology: Topology): string[] {
+function whyUnsettled(topology: Topology): Text[] {
   const needsRepair = topology.nodes.some(
     ({ view, migrating }) => view === undefined || migrating.length > 0,
   );

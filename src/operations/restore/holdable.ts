@@ -5,13 +5,14 @@
 
 import type { ClientPool } from '../../client/pool.ts';
 import type { ClusterNode } from '../../cluster/model/topology.ts';
-import { distinctAdvice, joinText, nothingChanged, type Remedy, withFlag } from '../../core/advice.ts';
+import { adviceKey, distinctAdvice, nothingChanged, type Remedy, withFlag } from '../../core/advice.ts';
 import { ByteReader, BytesError } from '../../core/bytes.ts';
 import type { Clock } from '../../core/clock.ts';
 import { listOf } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
 import { escapeKey } from '../../core/escape.ts';
 import { keyLines } from '../../core/key-lines.ts';
+import { detail, joinText, say, type Text } from '../../core/text.ts';
 import { limitsOfUnknown, moduleOfType } from '../../protocol/modules/known.ts';
 import { readModuleName } from '../../protocol/rdb/modules.ts';
 import { MODULE_VALUE } from '../../protocol/rdb/objects.ts';
@@ -25,13 +26,12 @@ import { earliestClock, type ServerClock } from '../../transfer/server-clock.ts'
 
 interface Obstacle {
   /** Follows "cannot be restored: ". */
-  readonly reason: string;
+  readonly reason: Text;
   readonly hint: string | Remedy;
 }
 
 /** Keys affected by an obstacle, with the names of the first ones. */
-interface Concerned {
-  readonly hint: string | Remedy;
+interface Concerned extends Obstacle {
   readonly names: string[];
   keys: number;
 }
@@ -90,7 +90,7 @@ export class Holdable {
     if (functions.length === 0 || older === undefined) return;
     throw new TribError(
       'unsafe',
-      `The backup has function libraries, which ${older.name} does not support.`,
+      say`The backup has function libraries, which ${older.name} does not support.`,
       {
         reason: 'incompatible',
         hint: withFlag('To restore without them, add --no-functions.', '--no-functions'),
@@ -102,8 +102,8 @@ export class Holdable {
   refuse(): void {
     if (this.#found.size === 0) return;
     const keys = [...this.#found.values()].reduce((sum, concerned) => sum + concerned.keys, 0);
-    const lines = [...this.#found].flatMap(([reason, concerned]) => [
-      `  ${reason}:`,
+    const lines = [...this.#found.values()].flatMap((concerned) => [
+      detail(say`${concerned.reason}:`),
       ...keyLines(concerned.names, concerned.keys),
     ]);
     const hints = distinctAdvice(Array.from(this.#found.values(), ({ hint }) => hint));
@@ -118,7 +118,12 @@ export class Holdable {
   #note({ key }: RdbKey, obstacle: Obstacle | undefined): void {
     if (obstacle === undefined) return;
     const { reason, hint } = obstacle;
-    const concerned = this.#found.getOrInsertComputed(reason, () => ({ hint, names: [], keys: 0 }));
+    const concerned = this.#found.getOrInsertComputed(adviceKey(reason), () => ({
+      reason,
+      hint,
+      names: [],
+      keys: 0,
+    }));
     if (concerned.names.length < maxNames) concerned.names.push(escapeKey(key));
     concerned.keys++;
   }
@@ -133,7 +138,7 @@ export class Holdable {
       if (!(error instanceof UnsupportedType))
         return { reason: `Malformed (${error.message})`, hint: 'Take another backup.' };
       return {
-        reason: `${oldest?.name} does not support ${error.message}`,
+        reason: say`${oldest?.name ?? 'A master'} does not support ${error.message}`,
         hint: `Restore them into ${error.supportedBy}.`,
       };
     }
@@ -153,7 +158,7 @@ export class Holdable {
     for (const { node, name } of this.#formats) {
       if ((await lackingDatabases(this.#pool.at(node), [db])).length === 0) continue;
       return {
-        reason: `${name} does not have database ${db}`,
+        reason: say`${name} does not have database ${db}`,
         hint: withFlag(
           `To restore only database 0, add --only-db0; to restore another one into database 0, add --from-db N. Otherwise restore to ${targetWithDatabases(this.#pool)}.`,
           '--only-db0',
@@ -171,7 +176,7 @@ export class Holdable {
       const { slots } = node;
       if ((await askReadsValue(this.#pool.at(node), { slots, payloadVersion }, object)) !== false) continue;
       return {
-        reason: `${name} does not have the type ${type}, which comes with a module, or has an older version of it`,
+        reason: say`${name} does not have the type ${type}, which comes with a module, or has an older version of it`,
         hint: 'Load the module into every master, in the same or a newer version, or restore into a cluster that has it.',
       };
     }

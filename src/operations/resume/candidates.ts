@@ -7,11 +7,12 @@ import type { Unfinished } from '../../cli/runs/saved-plans.ts';
 import { asFailure, ifFailed } from '../../client/command.ts';
 import type { Topology } from '../../cluster/model/topology.ts';
 import { TribError } from '../../core/errors.ts';
+import { say } from '../../core/text.ts';
 import { withStandalone } from '../../engine/with-context.ts';
 import { nodesInPlan } from '../../plan/assess.ts';
 import type { RunningJob } from '../../plan/job-reports.ts';
 import type { Plan } from '../../plan/plan.ts';
-import { type Address, type Endpoint, formatAddress } from '../../protocol/text/addresses.ts';
+import { type Address, type Endpoint, formatAddress, mention } from '../../protocol/text/addresses.ts';
 import { NotTheMaster } from '../../survey/standalone.ts';
 import { surveyCluster } from '../check/run.ts';
 import { changePace } from '../pace/run.ts';
@@ -76,7 +77,7 @@ export async function besideTheirClusters(
       if (typeof topology === 'string') return { ...entry, failure: topology };
       const [run] = topology === undefined ? [] : runsIn(topology, [entry]);
       const other = entry.plan.standalone ? 'server process' : 'cluster';
-      return run ?? { ...entry, failure: `Another ${other} answers at ${formatAddress(entry.plan.seed)}.` };
+      return run ?? { ...entry, failure: say`Another ${other} answers at ${mention(entry.plan.seed)}.` };
     }),
   );
 }

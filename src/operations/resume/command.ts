@@ -30,10 +30,12 @@ import { firstToResume, SavedPlans, type Unfinished } from '../../cli/runs/saved
 import type { Session } from '../../cli/session.ts';
 import { writeWarning } from '../../cli/views/marks.ts';
 import { writeResult } from '../../cli/views/result.ts';
-import { capital, notice, paragraph } from '../../cli/views/terminal/text.ts';
-import { advice, asAlternative, asState, describeRemedy, joinText, say } from '../../core/advice.ts';
+import { notice, paragraph } from '../../cli/views/terminal/text.ts';
+import { advice, asAlternative, asState, describeRemedy } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
-import { asLines } from '../../core/render.ts';
+import { asLines, plainText } from '../../core/render.ts';
+import { capital } from '../../core/sentence.ts';
+import { detail, joinText, say, type Text, verbatim, withDetails } from '../../core/text.ts';
 import { unchanged } from '../../events/events.ts';
 import { nodesInPlan } from '../../plan/assess.ts';
 import { describeBarred } from '../../plan/hold-followers.ts';
@@ -176,7 +178,7 @@ function endAfterReport({ plan }: EarlierRun, flags: ChangeFlags, session: Sessi
 }
 
 function headingOf(run: EarlierRun, session: Session): string {
-  const text = `Unfinished: ${describeRun(run)}`;
+  const text = say`Unfinished: ${describeRun(run)}`;
   return asLines(session.isTerminal ? paragraph(text, session) : [text]);
 }
 
@@ -271,13 +273,16 @@ async function choose(
   if (preferred) {
     for (const other of left.filter((run) => run !== preferred))
       writeWarning(
-        `This run leaves the unfinished ${describeRun(other)}. To finish it, resume again.`,
+        say`This run leaves the unfinished ${describeRun(other)}. To finish it, resume again.`,
         session,
       );
     return preferred;
   }
   if (!asker.hasPrompts || flags.yes) throw severalPlans(left);
-  const choices = left.map((candidate) => ({ name: describeRun(candidate), value: candidate.file }));
+  const choices = left.map((candidate) => ({
+    name: plainText(describeRun(candidate)),
+    value: candidate.file,
+  }));
   const file = await askForOne('Which plan do you want to finish?', choices);
   return left.find((candidate) => candidate.file === file) ?? latest;
 }
@@ -299,8 +304,12 @@ function nothingFound(savedPlans: SavedPlans, isNamed: boolean): TribError {
   });
 }
 
+function commentOn(run: EarlierRun): Text {
+  return verbatim(`# ${plainText(describeRun(run))}`);
+}
+
 function severalToForget(found: readonly EarlierRun[]): TribError {
-  const list = found.map((run) => say`  ${run.file}\n    # ${describeRun(run)}`);
+  const list = found.map((run) => say`${detail(run.file)}\n${commentOn(run)}`);
   return new TribError('usage', joinText([`${found.length} plans are unfinished:`, ...list]), {
     hint: say`To drop one plan, delete its file. To delete the plans of a cluster: ${advice`trib resume HOST:PORT --forget`}`,
   });
@@ -308,7 +317,7 @@ function severalToForget(found: readonly EarlierRun[]): TribError {
 
 function severalPlans(found: readonly EarlierRun[]): TribError {
   const list = found.map(
-    (candidate) => say`  ${advice`trib apply ${candidate.file}`}\n    # ${describeRun(candidate)}`,
+    (candidate) => say`${detail(advice`trib apply ${candidate.file}`)}\n${commentOn(candidate)}`,
   );
   return new TribError('usage', `${found.length} plans are unfinished. Choose one.`, {
     hint: [
@@ -329,12 +338,12 @@ function refuseAbandoned(candidate: EarlierRun, savedPlans: SavedPlans): void {
     meaning.neglect === 'other-slots-moved'
       ? 'other slots have changed owners since'
       : 'that is too long ago to run it without confirmation';
-  throw new TribError('unsafe', `${capital(describeRun(candidate))}, and ${why}.`, {
+  throw new TribError('unsafe', say`${capital(describeRun(candidate))}, and ${why}.`, {
     unchanged: true,
     reason: 'plan-outdated',
     hint: [
-      say`To run it anyway:\n  ${advice`trib apply ${file} --yes`}`,
-      asAlternative(say`To delete it:\n  ${advice`trib resume ${cluster} --forget`}`),
+      withDetails('To run it anyway:', [advice`trib apply ${file} --yes`]),
+      asAlternative(withDetails('To delete it:', [advice`trib resume ${cluster} --forget`])),
     ],
   });
 }

@@ -13,10 +13,12 @@ import { type LayoutNode, layOut, placementWarnings } from '../../cluster/placem
 import { nameOfPlace, placeOf } from '../../cluster/placement/master-spread.ts';
 import type { ReplicaPlace } from '../../cluster/placement/new-cluster.ts';
 import { seedsOf } from '../../cluster/remedies/remedy.ts';
-import { advice, asAlternative, say } from '../../core/advice.ts';
+import { advice, asAlternative } from '../../core/advice.ts';
 import { minBy, sumOf } from '../../core/collections.ts';
 import { counted } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
+import { say, type Text } from '../../core/text.ts';
+import { mention } from '../../protocol/text/addresses.ts';
 import { roleOf } from '../add-node/plan-rest.ts';
 import { replicasIn } from '../topology/plan-roster.ts';
 
@@ -25,7 +27,7 @@ export interface NewShards {
   readonly replicas: readonly ReplicaPlace<ClusterNode>[];
   readonly replicasEach: number;
   /** About replicas on the host or in the zone of their master. */
-  readonly notes: readonly string[];
+  readonly notes: readonly Text[];
 }
 
 /** `wanted`: replicas for each master. Throws a TribError: "usage" if the numbers do not fit, "unsafe" for a member of another shard. */
@@ -71,7 +73,7 @@ export function newShardsOf(
       ? ''
       : ` ${counted(more.length, 'other replica is', 'other replicas are')} placed like that.`;
   const notes =
-    together === undefined ? [] : [`${together}${alike} The new nodes allow no better placement.`];
+    together === undefined ? [] : [say`${together}${alike} The new nodes allow no better placement.`];
   return { masters, replicas, replicasEach, notes };
 }
 
@@ -121,12 +123,16 @@ function layoutNodeOf(cluster: Topology, node: ClusterNode, isMaster: boolean): 
 
 function ofOtherShard(cluster: Topology, node: ClusterNode): TribError {
   const name = nameOfNode(node);
-  return new TribError('unsafe', `${name} is in the cluster already, as ${roleOf(cluster, node)}.`, {
-    reason: 'already-member',
-    node: name,
-    unchanged: true,
-    hint: say`Use an empty node, or remove this one first: ${advice`trib del-node ${seedsOf(cluster)} ${name}`}`,
-  });
+  return new TribError(
+    'unsafe',
+    say`${mention(name)} is in the cluster already, as ${roleOf(cluster, node)}.`,
+    {
+      reason: 'already-member',
+      node: name,
+      unchanged: true,
+      hint: say`Use an empty node, or remove this one first: ${advice`trib del-node ${seedsOf(cluster)} ${name}`}`,
+    },
+  );
 }
 
 function noWholeShards(
@@ -140,7 +146,7 @@ function noWholeShards(
   return new TribError('usage', `${counted(count, 'new node')} cannot form whole shards of ${shard}.`, {
     reason: 'too-few-nodes',
     hint: [
-      `Give ${replicas + 1} nodes for each shard, or another number with --replicas.`,
+      say`Give ${replicas + 1} nodes for each shard, or another number with --replicas.`,
       asAlternative(
         say`To add only a replica: ${advice`trib add-node ${nameOfNode(first)} ${seedsOf(cluster)} --replica`}`,
       ),

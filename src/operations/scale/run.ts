@@ -13,10 +13,11 @@ import { placerFor, requireZones, withZones, type Zones, zoneWarnings } from '..
 import { seedsOf } from '../../cluster/remedies/remedy.ts';
 import type { Context } from '../../context/context.ts';
 import type { ZonedOptions } from '../../context/options.ts';
-import { type AdvisedCommand, advice, asAlternative, say, withFlag } from '../../core/advice.ts';
+import { advice, asAlternative, withFlag } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
 import { quotedInput } from '../../core/secrets.ts';
 import { shortList } from '../../core/short-list.ts';
+import { type AdvisedCommand, say } from '../../core/text.ts';
 import { resumeEarlier, type Start } from '../../engine/requests/resume-earlier.ts';
 import { runRequest } from '../../engine/requests/run-request.ts';
 import { surveySettled } from '../../engine/settle.ts';
@@ -28,7 +29,7 @@ import { hasMovedAll } from '../../plan/earlier/half-done.ts';
 import { defaultMoveOptions, type MoveOptions } from '../../plan/plan.ts';
 import { refuseSameIds } from '../../plan/same-ids.ts';
 import { idsOf } from '../../plan/steps/step-kind.ts';
-import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
+import { type Address, mention } from '../../protocol/text/addresses.ts';
 import { findForgotten } from '../../survey/forgotten.ts';
 import { atAddress, nodeNamed, nodesNamed, withNamedNode } from '../../survey/named-node.ts';
 import { surveyJoiningNode, withoutCopiedLibraries, withoutTracesOf } from '../add-node/joining-node.ts';
@@ -96,7 +97,7 @@ export function scale(options: ScaleOptions): AsyncGenerator<TribEvent, void> {
 
 function refuseNoCluster(topology: Topology): void {
   if (slotHolders(topology).length > 0) return;
-  throw new TribError('unsafe', `${formatAddress(topology.seed)} is not part of a cluster that has slots.`, {
+  throw new TribError('unsafe', say`${mention(topology.seed)} is not part of a cluster that has slots.`, {
     unchanged: true,
     hint: 'As HOST:PORT, give a node that is in the cluster and stays there.',
   });

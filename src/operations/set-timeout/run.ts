@@ -1,10 +1,11 @@
 /** Sets the node timeout of all nodes. */
 
 import type { SeededOptions } from '../../context/options.ts';
+import { joinText, say } from '../../core/text.ts';
 import { runPlan } from '../../engine/run-plan.ts';
 import { withContext } from '../../engine/with-context.ts';
 import { type TribEvent, warning } from '../../events/events.ts';
-import { formatAddress } from '../../protocol/text/addresses.ts';
+import { formatAddress, mention } from '../../protocol/text/addresses.ts';
 import { notSaved } from '../../steps/set-node-timeout.ts';
 import { survey } from '../../survey/survey.ts';
 import { planSetTimeout } from './plan.ts';
@@ -32,10 +33,10 @@ export function setTimeoutOfNodes(options: SetTimeoutOptions): AsyncGenerator<Tr
 }
 
 function noteOf(names: readonly string[]): TribEvent {
-  const who = [...names].sort().join(', ');
+  const who = joinText([...names].sort().map(mention), ', ');
   const message =
     names.length === 1
-      ? `${who} has no configuration file, so it loses the new timeout at the next restart.`
-      : `${who} have no configuration file, so they lose the new timeout at the next restart.`;
+      ? say`${who} has no configuration file, so it loses the new timeout at the next restart.`
+      : say`${who} have no configuration file, so they lose the new timeout at the next restart.`;
   return warning(message);
 }

@@ -1,6 +1,7 @@
 /** Output of `trib slots`. */
 
 import { clusterData } from '../../cli/views/data.ts';
+import { withShortNames } from '../../cli/views/shown-names.ts';
 import { slotMapLines } from '../../cli/views/slot-map.ts';
 import { mastersOf, slotOwners, type Topology } from '../../cluster/model/topology.ts';
 import { formatRanges, rangesOf } from '../../protocol/slots/slot-set.ts';
@@ -9,8 +10,8 @@ import { lines, migrationLines, type Report, warnOfSilentMasters } from '../chec
 export const report: Report = {
   text(topology, session) {
     warnOfSilentMasters(topology, session);
-    const text = lines(slotMapLines(topology, session.paint)) + migrationLines(topology);
-    return session.names?.inText(text) ?? text;
+    const texts = [...slotMapLines(topology, session.paint), ...migrationLines(topology)];
+    return lines(texts.map((text) => withShortNames(text, session.names)));
   },
   data: slotsData,
 };

@@ -1,10 +1,13 @@
 /** The table of `trib slowlog`. Pipes get milliseconds and seconds as plain numbers. */
+
 import type { Session } from '../../cli/session.ts';
 import { moreRows, noRows, shortened, tableOf } from '../../cli/views/report.ts';
 import { duration } from '../../cli/views/terminal/text.ts';
 import { counted } from '../../core/counted.ts';
 import { roughly } from '../../core/duration.ts';
+import type { Text } from '../../core/text.ts';
 import type { SlowCommand, SlowlogReport } from '../../plan/load-reports.ts';
+import { mention } from '../../protocol/text/addresses.ts';
 
 const maxRows = 15;
 
@@ -17,6 +20,8 @@ export function slowlogLines({ sums: commands, unavailable }: SlowlogReport, ses
   const more = (count: number): string => (isTerminal ? ` and ${count} more` : `+${count}`);
   const first = (names: readonly string[]): string =>
     `${names[0]}${names.length > 1 ? more(names.length - 1) : ''}`;
+  const firstNode = (nodes: readonly string[]): Text =>
+    nodes.length === 1 ? mention(first(nodes)) : first(nodes);
   const number = (head: string, cell: (row: SlowCommand) => string, spare?: number) =>
     ({ head, align: 'right', cells: rows.map(cell), ...(spare && { spare }) }) as const;
   const table = [
@@ -30,7 +35,7 @@ export function slowlogLines({ sums: commands, unavailable }: SlowlogReport, ses
     {
       head: 'NODE',
       cells: rows.map(({ nodes }) =>
-        isTerminal && nodes.length > 1 ? counted(nodes.length, 'node') : first(nodes),
+        isTerminal && nodes.length > 1 ? counted(nodes.length, 'node') : firstNode(nodes),
       ),
     },
     { head: 'CLIENT', cells: rows.map(({ clients }) => shortened(first(clients), 28, session)) },

@@ -4,9 +4,9 @@ import type { Session } from '../../cli/session.ts';
 import { marked } from '../../cli/views/marks.ts';
 import type { EventLines, EventOf, Output } from '../../cli/views/output.ts';
 import { syncText } from '../../cli/views/progress-text.ts';
-import type { Text } from '../../core/advice.ts';
 import { counted } from '../../core/counted.ts';
 import { SOURCE_PASSWORD } from '../../core/password-variables.ts';
+import type { Text } from '../../core/text.ts';
 import type { TribEvent } from '../../events/events.ts';
 import { stepsOf } from '../../plan/steps/kinds.ts';
 

@@ -4,14 +4,15 @@ import { whyNoStream } from '../../client/replication-link.ts';
 import { slotHolders, type Topology } from '../../cluster/model/topology.ts';
 import type { Context } from '../../context/context.ts';
 import type { TargetOptions } from '../../context/options.ts';
-import { asAlternative, say, withFlag } from '../../core/advice.ts';
+import { asAlternative, withFlag } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
 import { type Selection, savedSelection, sourceDbOf } from '../../core/selection.ts';
+import { say } from '../../core/text.ts';
 import { refuseLocked } from '../../engine/run-plan.ts';
 import { note, warning } from '../../events/events.ts';
 import { defaultMoveOptions, plainPlan, refTo } from '../../plan/plan.ts';
 import { defaultCutoverTimeoutMs, type SyncKeys } from '../../plan/steps/sync-keys.ts';
-import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
+import { type Address, mention } from '../../protocol/text/addresses.ts';
 import { replicationIdOf } from '../../protocol/text/history.ts';
 import { canLockWrites } from '../../protocol/text/server-bugs.ts';
 import { lacksPermission, versionOf } from '../../protocol/text/server-replies.ts';
@@ -149,7 +150,7 @@ async function hasStream(until: SyncKeys['until'], { source }: Ends): Promise<bo
   const aclHint = say`Add to the ACL rules of the source's user: +sync +psync +replconf\nIf you cannot, stop the applications that write to the source, then use --once.`;
   for (const shard of source.shards) {
     const { address, info } = shard;
-    const name = formatAddress(address);
+    const name = mention(address);
     const { major, minor } = versionOf(info);
     // Redis 4.0 has introduced replication IDs.
     const isTooOld = major < 4 && replicationIdOf(info) === undefined;
@@ -157,7 +158,7 @@ async function hasStream(until: SyncKeys['until'], { source }: Ends): Promise<bo
     if (isTooOld)
       throw new TribError(
         'unsafe',
-        `trib cannot follow the changes of ${name}: that needs Redis 4.0, and it runs ${major}.${minor}.`,
+        say`trib cannot follow the changes of ${name}: that needs Redis 4.0, and it runs ${major}.${minor}.`,
         { reason: 'incompatible', hint },
       );
     const reason = await whyNoStream(source.pool.at(shard, 'probe'), info);
@@ -165,13 +166,13 @@ async function hasStream(until: SyncKeys['until'], { source }: Ends): Promise<bo
     if (reason !== undefined)
       throw new TribError(
         'auth',
-        `trib cannot follow the changes of ${name}, which denies PSYNC or REPLCONF: ${reason}`,
+        say`trib cannot follow the changes of ${name}, which denies PSYNC or REPLCONF: ${reason}`,
         { hint: lacksPermission(reason) ? aclHint : hint },
       );
     if (until === 'cutover' && !canLockWrites(info))
       throw new TribError(
         'unsafe',
-        `${name} cannot pause its writes for a cutover: that needs Redis 6.2.6.`,
+        say`${name} cannot pause its writes for a cutover: that needs Redis 6.2.6.`,
         {
           reason: 'incompatible',
           hint,
@@ -189,7 +190,7 @@ async function refuseDatabases({ source, target, scope }: Ends): Promise<void> {
     if (lacking.length === 0) continue;
     throw new TribError(
       'unsafe',
-      `The source has keys in database ${lacking.join(', ')}, which ${formatAddress(shard.address)} does not have.`,
+      say`The source has keys in database ${lacking.join(', ')}, which ${mention(shard.address)} does not have.`,
       {
         reason: 'incompatible',
         hint: withFlag(

@@ -3,10 +3,10 @@
 import { slotHolders, type Topology } from '../../cluster/model/topology.ts';
 import { type Context, withOptions } from '../../context/context.ts';
 import type { OperationOptions } from '../../context/options.ts';
-import { joinText } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
 import { expectSystemError } from '../../core/expected-errors.ts';
 import { reasonOf } from '../../core/file-errors.ts';
+import { withDetails } from '../../core/text.ts';
 import { isDeclined } from '../../engine/approval.ts';
 import { runPlan } from '../../engine/run-plan.ts';
 import { surveyTarget } from '../../engine/survey-target.ts';
@@ -94,7 +94,7 @@ export function releaseSource(options: ReleaseOptions): AsyncGenerator<TribEvent
     if (failures.length > 0)
       throw new TribError(
         'failed',
-        joinText(['These nodes of the source may still refuse writes:', ...failures], '\n  '),
+        withDetails('These nodes of the source may still refuse writes:', failures),
         {
           changed: nodes > 0,
           hint: 'All others accept writes. Run the command again when these nodes allow it.',

@@ -1,8 +1,10 @@
 /** The tables of `trib top`. Pipes get percentages as plain numbers. */
+
 import type { Session } from '../../cli/session.ts';
 import { moreRows, noRows, shortened, tableOf } from '../../cli/views/report.ts';
 import type { Column } from '../../cli/views/terminal/columns.ts';
 import type { NodeRates, TopCommand, TopReport } from '../../plan/load-reports.ts';
+import { mention } from '../../protocol/text/addresses.ts';
 import { isLoad } from './rates.ts';
 
 const maxRows = { commands: 10, nodes: 6 };
@@ -25,7 +27,7 @@ function ofCommands(rows: readonly TopCommand[], session: Session): Column[] {
     { head: 'COMMAND', cells: rows.map(({ command }) => shortened(command, 24, session)) },
     { head: 'TIME', align: 'right', cells: rows.map(({ timePercent }) => percent(timePercent, session)) },
     { head: 'CALLS/S', align: 'right', cells: rows.map(({ callsPerSecond }) => rate(callsPerSecond)) },
-    { head: 'NODE', cells: rows.map(({ node }) => node) },
+    { head: 'NODE', cells: rows.map(({ node }) => mention(node)) },
     {
       head: 'OTHER-NODES',
       align: 'right',
@@ -42,7 +44,7 @@ function ofNodes(rows: readonly NodeRates[], session: Session): Column[] {
     return session.isTerminal ? shortened(name, 16, session) : name.replace(' ', '|');
   };
   return [
-    { head: 'NODE', cells: rows.map(({ node }) => node) },
+    { head: 'NODE', cells: rows.map(({ node }) => mention(node)) },
     { head: 'ROLE', spare: 2, cells: rows.map(({ role }) => role) },
     { head: 'CPU', align: 'right', cells: rows.map(({ cpuPercent }) => percent(cpuPercent, session)) },
     {

@@ -6,7 +6,8 @@ import { type Fields, readYaml, type YamlFile } from '../../cli/files/yaml-file.
 import { countMasters, isAt, type Layout, type LayoutNode } from '../../cluster/placement/layout.ts';
 import { TribError } from '../../core/errors.ts';
 import { foreign, quotedInput } from '../../core/secrets.ts';
-import { type Address, formatAddress, parseAddress } from '../../protocol/text/addresses.ts';
+import { say } from '../../core/text.ts';
+import { type Address, mention, parseAddress } from '../../protocol/text/addresses.ts';
 
 /** For a longer text of another kind, the parser can take a minute to find out what is wrong. */
 const quicklyParsedLength = 32 * 1024;
@@ -86,7 +87,7 @@ function nodeAt(file: YamlFile, item: unknown, listAt: number): Listed {
   const role = roleIn(file, fields);
   const weight = numberIn(file, fields, 'weight', 'number');
   if (replicaOf !== undefined && role === 'master') {
-    throw file.wrong(master?.at ?? fields.at, `${formatAddress(address)} cannot be both master and replica`);
+    throw file.wrong(master?.at ?? fields.at, say`${mention(address)} cannot be both master and replica`);
   }
   const isReplica = replicaOf !== undefined || role === 'replica';
   if (isReplica && weight !== undefined) {
@@ -133,18 +134,18 @@ function addressAt(file: YamlFile, value: unknown, at: number): Address {
 function refuseDuplicates(file: YamlFile, nodes: readonly Listed[]): void {
   for (const [index, node] of nodes.entries()) {
     if (!nodes.slice(0, index).some((other) => isAt(other, node.address))) continue;
-    throw file.wrong(node.at, `${formatAddress(node.address)} is listed more than once`);
+    throw file.wrong(node.at, say`${mention(node.address)} is listed more than once`);
   }
 }
 
 function refuseStrangeMasters(file: YamlFile, nodes: readonly Listed[]): void {
   for (const { address, replicaOf, replicaOfAt } of nodes) {
     if (replicaOf === undefined) continue;
-    const name = formatAddress(replicaOf);
+    const name = mention(replicaOf);
     const master = nodes.find((node) => isAt(node, replicaOf));
     const fault =
       master === undefined ? 'is not in the file' : master.role === 'replica' && 'is a replica itself';
     if (fault)
-      throw file.wrong(replicaOfAt, `${formatAddress(address)} is a replica of ${name}, which ${fault}`);
+      throw file.wrong(replicaOfAt, say`${mention(address)} is a replica of ${name}, which ${fault}`);
   }
 }

@@ -5,7 +5,7 @@ import { marked } from '../../cli/views/marks.ts';
 import type { EventOf, Output } from '../../cli/views/output.ts';
 import { movedText } from '../../cli/views/plan-lines.ts';
 import { notice, paragraph } from '../../cli/views/terminal/text.ts';
-import type { Text } from '../../core/advice.ts';
+import { say, type Text } from '../../core/text.ts';
 import type { DifferenceKind } from '../../plan/reports.ts';
 import { output as create, preview } from '../create/lines.ts';
 
@@ -44,10 +44,10 @@ export const output: Output = {
 
 export const createOutput: Output = { ...output, pipe: { ...create.pipe, on: { compared: linesOf } } };
 
-function linesOf(event: EventOf<'compared'>): string[] {
-  const notes = event.notes.map((note) => `[NOTE] ${note}`);
+function linesOf(event: EventOf<'compared'>): Text[] {
+  const notes = event.notes.map((note) => say`[NOTE] ${note}`);
   if (event.differences.length === 0) return ['[OK] The cluster matches the topology file.', ...notes];
-  const lines = event.differences.map(({ kind, message }) => `  ${signs[kind]} ${message}`);
+  const lines = event.differences.map(({ kind, message }) => say`  ${signs[kind]} ${message}`);
   return ['>>> The cluster differs from the topology file:', ...lines, ...notes];
 }
 

@@ -1,12 +1,13 @@
 /** Finds the differences between a layout and a cluster. Pure. */
 
-import { type ClusterNode, nameOfId, nameOfNode, type Topology } from '../../cluster/model/topology.ts';
+import { type ClusterNode, nameOfId, type Topology, whySilent } from '../../cluster/model/topology.ts';
 import { type Layout, type LayoutNode, placementWarnings } from '../../cluster/placement/layout.ts';
 import { counted } from '../../core/counted.ts';
+import { say, type Text } from '../../core/text.ts';
 import { balance } from '../../plan/balance.ts';
 import { refTo } from '../../plan/plan.ts';
 import type { Comparison, Difference, DifferenceKind } from '../../plan/reports.ts';
-import { formatAddress } from '../../protocol/text/addresses.ts';
+import { formatAddress, mention } from '../../protocol/text/addresses.ts';
 import { type Found, type Roster, rosterOf, wantedMasterOf } from './plan-roster.ts';
 
 /** Tolerated deviation from a master's share, in percent: the default threshold of rebalance. */
@@ -24,7 +25,7 @@ export function compareLayout(layout: Layout, found: Found, prune = false): Comp
   });
   for (const node of roster.extras) {
     const what = node.role === 'replica' ? 'a replica' : `a master with ${counted(node.slotCount, 'slot')}`;
-    const message = `${nameOfNode(node)} is in the cluster (${what}) but not in the file.`;
+    const message = say`${mention(node)} is in the cluster (${what}) but not in the file.`;
     differences.push({ kind: 'extra', node: node.address, message });
   }
   if (cluster !== undefined) differences.push(...slotDifferences(roster));
@@ -36,8 +37,8 @@ function missing(node: LayoutNode, roster: Roster, { cluster, silences }: Found)
   const silence = silences.find(({ address }) => formatAddress(address) === name);
   const outside = cluster === undefined ? 'is not in a cluster yet' : 'is not in the cluster';
   const where = silence !== undefined && cluster === undefined ? 'could not be asked' : outside;
-  const why = silence === undefined ? '' : ` It is unreachable: ${silence.reason}`;
-  const message = `${name} ${where}; ${listedAs(wantedMasterOf(roster, node))}.${why}`;
+  const why = silence === undefined ? '' : say` It is unreachable: ${silence.reason}`;
+  const message = say`${mention(name)} ${where}; ${listedAs(wantedMasterOf(roster, node))}.${why}`;
   return { kind: 'missing', node: node.address, message };
 }
 
@@ -47,21 +48,22 @@ function memberDifferences(
   roster: Roster,
   cluster: Topology,
 ): Difference[] {
-  const name = formatAddress(node.address);
+  const name = mention(node.address);
   const found: Difference[] = [];
-  const add = (kind: DifferenceKind, message: string) => found.push({ kind, node: node.address, message });
-  if (own.view === undefined) add('unreachable', `${name} is unreachable: ${own.silence ?? ''}`);
+  const add = (kind: DifferenceKind, message: Text) => found.push({ kind, node: node.address, message });
+  if (own.view === undefined) add('unreachable', say`${name} is unreachable: ${whySilent(own)}`);
   const master = wantedMasterOf(roster, node);
-  const isNow = own.role === 'master' ? 'a master' : `a replica of ${nameOfId(cluster, own.masterId ?? '')}`;
-  const otherRole = `${name} is ${isNow}; ${listedAs(master)}.`;
+  const isNow =
+    own.role === 'master' ? 'a master' : say`a replica of ${mention(nameOfId(cluster, own.masterId ?? ''))}`;
+  const otherRole = say`${name} is ${isNow}; ${listedAs(master)}.`;
   const wanted = master && roster.nodeOf(master);
   if ((own.role === 'master') !== (master === undefined)) add('role', otherRole);
   else if (own.masterId !== wanted?.id) add('master', otherRole);
   return found;
 }
 
-function listedAs(master: LayoutNode | undefined): string {
-  return `the file lists it as ${master === undefined ? 'a master' : `a replica of ${formatAddress(master.address)}`}`;
+function listedAs(master: LayoutNode | undefined): Text {
+  return say`the file lists it as ${master === undefined ? 'a master' : say`a replica of ${mention(master.address)}`}`;
 }
 
 /** For masters of the layout. Masters that leave or become replicas are reported elsewhere. */
@@ -74,6 +76,6 @@ function slotDifferences(roster: Roster): Difference[] {
     .map(({ node, before, after }) => ({
       kind: 'slots',
       node: refTo(node).address,
-      message: `${nameOfNode(node)} has ${counted(before, 'slot')}; its weight requires ${after}.`,
+      message: say`${mention(node)} has ${counted(before, 'slot')}; its weight requires ${after}.`,
     }));
 }

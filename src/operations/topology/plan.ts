@@ -2,12 +2,13 @@
 
 import { answeringNodes, nodeById, type Topology } from '../../cluster/model/topology.ts';
 import { isAt, type Layout } from '../../cluster/placement/layout.ts';
-import { advice, say } from '../../core/advice.ts';
+import { advice } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
+import { joinText, say } from '../../core/text.ts';
 import { type MoveOptions, type PlainPlan, plainPlan, refTo } from '../../plan/plan.ts';
 import { stepsOf } from '../../plan/steps/kinds.ts';
 import { keepsShardId } from '../../plan/steps/release.ts';
-import { formatAddress, sameAddress } from '../../protocol/text/addresses.ts';
+import { mention, sameAddress } from '../../protocol/text/addresses.ts';
 import { leavingTogether } from '../del-node/plan.ts';
 import { stepsOfChange } from './plan-change.ts';
 import { layoutThresholdPercent } from './plan-differences.ts';
@@ -71,8 +72,11 @@ export function planRenewal({ steps, seed, options }: PlainPlan, cluster: Topolo
 function refuseUnreachableNodes({ nodes }: Layout, roster: Roster): void {
   const away = nodes.filter((node) => roster.nodeOf(node)?.view === undefined);
   if (away.length === 0) return;
-  const names = away.map(({ address }) => formatAddress(address)).join(', ');
-  throw new TribError('connect', `These nodes of the topology file are unreachable: ${names}.`, {
+  const names = joinText(
+    away.map(({ address }) => mention(address)),
+    ', ',
+  );
+  throw new TribError('connect', say`These nodes of the topology file are unreachable: ${names}.`, {
     hint: say`Start them, or remove them from the file. Before you start a master, see ${advice`trib check`}: if it returns without its data, it empties its replicas.`,
   });
 }

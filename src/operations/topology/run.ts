@@ -9,8 +9,9 @@ import type { Layout } from '../../cluster/placement/layout.ts';
 import { spellingWarnings } from '../../cluster/placement/zone-names.ts';
 import type { Context } from '../../context/context.ts';
 import type { OperationOptions } from '../../context/options.ts';
-import { joinText, orWithFlag } from '../../core/advice.ts';
+import { orWithFlag } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
+import { joinText, say } from '../../core/text.ts';
 import type { Start } from '../../engine/requests/resume-earlier.ts';
 import { hasMovedPart, resumeEarlier } from '../../engine/requests/resume-earlier.ts';
 import { runRequest, runWithEarlier } from '../../engine/requests/run-request.ts';
@@ -22,7 +23,7 @@ import { defaultMoveOptions, type MoveOptions, nameOfRef, type Plan, refTo } fro
 import type { Comparison } from '../../plan/reports.ts';
 import { stepsOf } from '../../plan/steps/kinds.ts';
 import { needsNewId } from '../../plan/steps/release.ts';
-import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
+import { type Address, formatAddress, mention } from '../../protocol/text/addresses.ts';
 import { surveyEach } from '../../survey/survey.ts';
 import { withoutTracesOf } from '../add-node/joining-node.ts';
 import { resumeCreate } from '../create/earlier.ts';
@@ -192,7 +193,7 @@ function cannotSave({ steps }: Plan): TribError {
 function renewalNote({ steps }: Plan): TribEvent {
   const names = stepsOf(steps, 'reset').map(({ node }) => nameOfRef(node));
   return note(
-    `A replica needs a new node ID to become the master of a new shard. So a first plan removes ${names.join(', ')} from the cluster, and a second one adds ${names.length === 1 ? 'it' : 'them'} again. If trib stops between the two, apply the file again.`,
+    say`A replica needs a new node ID to become the master of a new shard. So a first plan removes ${joinText(names.map(mention), ', ')} from the cluster, and a second one adds ${names.length === 1 ? 'it' : 'them'} again. If trib stops between the two, apply the file again.`,
   );
 }
 

@@ -10,11 +10,12 @@ import { isSettled } from '../../cluster/model/merge.ts';
 import type { NodeView } from '../../cluster/model/topology.ts';
 import type { Layout } from '../../cluster/placement/layout.ts';
 import type { Context } from '../../context/context.ts';
-import { advice, say } from '../../core/advice.ts';
+import { advice } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
+import { say } from '../../core/text.ts';
 import { surveySettled } from '../../engine/settle.ts';
 import { refuseSameIds } from '../../plan/same-ids.ts';
-import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
+import { type Address, formatAddress, mention } from '../../protocol/text/addresses.ts';
 import { findNodeAt } from '../../survey/ask-node.ts';
 import { atAddress } from '../../survey/named-node.ts';
 import { joiningNodeOf } from '../add-node/joining-node.ts';
@@ -57,7 +58,7 @@ async function ask(pool: ClientPool, { host, port }: Address): Promise<NodeView 
   const address = { host, port };
   return findNodeAt(pool, address).catch((error: unknown) => {
     if (!isTemporary(error)) throw error;
-    return { address, reason: error.message, failure: error };
+    return { address, reason: error.text, failure: error };
   });
 }
 
@@ -75,10 +76,10 @@ function knows(view: NodeView, other: NodeView): boolean {
 function refuseSeveral(serving: readonly (readonly NodeView[])[]): void {
   const [one, other] = serving.map((group) => group.find(hasSlots));
   if (one === undefined || other === undefined) return;
-  const [a, b] = [one, other].map(({ address }) => formatAddress(address));
+  const [a, b] = [mention(one.address), mention(other.address)];
   throw new SeveralClusters(
     'unsafe',
-    `The nodes of the topology file belong to different clusters, such as ${a} and ${b}.`,
+    say`The nodes of the topology file belong to different clusters, such as ${a} and ${b}.`,
     {
       hint: say`trib cannot merge clusters. Remove the nodes of one from the file. To finish an interrupted trib create, use ${advice`trib resume`}.`,
     },

@@ -5,8 +5,8 @@ import { nameOfFile } from '../../cli/files/named-file.ts';
 import type { Session } from '../../cli/session.ts';
 import { writeWarning } from '../../cli/views/marks.ts';
 import type { Zones } from '../../cluster/model/zones.ts';
-import { say } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
+import { say } from '../../core/text.ts';
 
 export const zonesFlags = {
   zones: string({ summary: 'Take the zone of each node from this topology file.', helpValue: 'FILE' }),

@@ -1,8 +1,8 @@
 /** Adapts directives that were written for one server to nodes that share a machine, and refuses those that would break them. */
 
 import { basename, resolve } from 'node:path';
-import { joinText } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
+import { joinText, say, type Text } from '../../core/text.ts';
 import type { Directive, Directives } from '../../local/directives.ts';
 import { lastValue } from '../../local/directives.ts';
 import type { Engine } from '../../local/engine.ts';
@@ -25,13 +25,13 @@ interface Adapted {
   readonly warnings: readonly string[];
 }
 
-const remedies: readonly (readonly [RegExp, string])[] = [
+const remedies: readonly (readonly [RegExp, Text])[] = [
   [/^port$/, 'use --port'],
   [/^tls-port$/, 'use --tls with --port, and --plain-port for clients without TLS'],
   [/^cluster-port$|-announce-.*port$/, 'each node has its own, which follows from --port'],
   [/^bind$/, 'use --bind'],
   [/^(?:cluster|replica)-announce-ip$/, 'use --announce'],
-  [/^replicaof$/, 'use --replicas'],
+  [/^replicaof$/, say`use --replicas`],
   [/^sentinel$/, 'use --sentinel'],
   [/^tls-(?:cluster|replication)$/, 'use --tls'],
   [/^tls-(?:cert|key|ca-cert)-file$/, 'use --tls with --cert, --key and --cacert'],
@@ -68,7 +68,7 @@ export function adaptDirectives(given: readonly GivenDirective[], purpose: Purpo
   const used = given.filter(({ directive }) => !overruled.includes(directive));
   const refusals = used.flatMap(({ directive, place }) => {
     const remedy = remedyFor(directive, purpose);
-    return remedy === undefined ? [] : `${place}: ${directive[0]} is refused; ${remedy}.`;
+    return remedy === undefined ? [] : say`${place}: ${directive[0]} is refused; ${remedy}.`;
   });
   if (refusals.length > 0) throw new TribError('usage', joinText(refusals));
   if ((passwordIn(used) ?? purpose.password) !== purpose.password)
@@ -101,7 +101,7 @@ export function adaptDirectives(given: readonly GivenDirective[], purpose: Purpo
   };
 }
 
-function remedyFor([name, value, ...more]: Directive, { engine, sentinel }: Purpose): string | undefined {
+function remedyFor([name, value, ...more]: Directive, { engine, sentinel }: Purpose): Text | undefined {
   const remedyIf = (isWrong: boolean, remedy: string) => (isWrong ? remedy : undefined);
   switch (name) {
     case 'dir':

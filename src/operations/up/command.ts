@@ -7,6 +7,7 @@ import { milliseconds, outputFlags, wholeNumber } from '../../cli/flags/shared.t
 import { marked, writeWarning } from '../../cli/views/marks.ts';
 import { messageOf, TribError } from '../../core/errors.ts';
 import { enforce, limits } from '../../core/limits.ts';
+import { say } from '../../core/text.ts';
 import { credentialsFor } from '../../local/password.ts';
 import { adaptDirectives, passwordIn } from './adapt-directives.ts';
 import { addressFlags, listeningOf, refuseProtected } from './address-flags.ts';
@@ -171,7 +172,7 @@ function refuseTooManyProcesses(masters: number, replicas: number, sentinels: nu
     enforce(limits.processes, count);
   } catch (error) {
     throw new TribError('usage', `Cannot start ${count} processes: ${messageOf(error)}.`, {
-      hint: `Lower ${sentinels === undefined ? '--masters' : '--sentinels'} or --replicas.`,
+      hint: say`Lower ${sentinels === undefined ? '--masters' : '--sentinels'} or --replicas.`,
     });
   }
 }

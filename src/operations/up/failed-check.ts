@@ -1,8 +1,9 @@
 /** Reports the errors for which a start fails. `trib up` does not show its check, and stops the nodes afterwards. */
-import { joinText } from '../../core/advice.ts';
-import { TribError } from '../../core/errors.ts';
 
-export type Findings = readonly { readonly severity: string; readonly message: string }[];
+import { TribError } from '../../core/errors.ts';
+import { joinText, type Text } from '../../core/text.ts';
+
+export type Findings = readonly { readonly severity: string; readonly message: Text }[];
 
 export function failedCheck(headline: string, findings: Findings): TribError {
   const errors = findings.filter(({ severity }) => severity === 'error').map(({ message }) => message);

@@ -2,9 +2,10 @@
 
 import { basename } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
-import { advice, say } from '../../core/advice.ts';
+import { advice } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
 import { shortList } from '../../core/short-list.ts';
+import { say } from '../../core/text.ts';
 import type { Directive, Directives } from '../../local/directives.ts';
 import { lastValue, NOT_SAVED, savedDirectives } from '../../local/directives.ts';
 import { isRunning } from '../../local/process.ts';

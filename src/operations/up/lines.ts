@@ -8,9 +8,10 @@ import { groupCheckLines, groupTable } from '../../cli/views/group/lines.ts';
 import { marked } from '../../cli/views/marks.ts';
 import { nodeTable } from '../../cli/views/node-table.ts';
 import { type Table, tableLines } from '../../cli/views/table.ts';
-import { advice, joinText, say, type Text } from '../../core/advice.ts';
+import { advice } from '../../core/advice.ts';
 import { counted } from '../../core/counted.ts';
 import { plainText } from '../../core/render.ts';
+import { joinText, say, type Text } from '../../core/text.ts';
 import { shownFinding } from '../../events/shown-events.ts';
 import type { Down } from '../../local/down.ts';
 import {

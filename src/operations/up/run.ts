@@ -4,10 +4,11 @@
  */
 
 import { join } from 'node:path';
-import { advice, asAlternative, say, withFlag } from '../../core/advice.ts';
+import { advice, asAlternative, withFlag } from '../../core/advice.ts';
 import { systemClock } from '../../core/clock.ts';
 import { TribError } from '../../core/errors.ts';
 import { systemRandom } from '../../core/random.ts';
+import { say } from '../../core/text.ts';
 import { type Finished, note, type TribEvent } from '../../events/events.ts';
 import { savedDirectives } from '../../local/directives.ts';
 import { removeCluster } from '../../local/down.ts';
@@ -26,7 +27,7 @@ import {
   writeState,
 } from '../../local/state.ts';
 import { makeTlsFiles, readTls, requireNoTlsFolder, testTls, tlsFilesOf } from '../../local/tls.ts';
-import { formatAddress } from '../../protocol/text/addresses.ts';
+import { mention } from '../../protocol/text/addresses.ts';
 import { create } from '../create/run.ts';
 import { type Findings, failedCheck } from './failed-check.ts';
 import { MASTER_NAME, startGroup, untilGroupReady } from './group.ts';
@@ -194,7 +195,7 @@ function endedCluster(dir: string): LocalCluster | undefined {
   throw new TribError(
     'failed',
     running
-      ? `A cluster is already running from ${dir}${first === undefined ? '' : `, at ${formatAddress(addressOf(first))}`}.`
+      ? say`A cluster is already running from ${dir}${first === undefined ? '' : say`, at ${mention(addressOf(first))}`}.`
       : `${join(dir, 'cluster.json')} describes a cluster that is no longer running.`,
     {
       hint: [

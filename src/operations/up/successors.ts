@@ -8,7 +8,6 @@ import { isUp } from '../../cluster/model/node-state.ts';
 import {
   allAgreeAboutSlots,
   type ClusterNode,
-  nameOfNode,
   replicasOf,
   slotHolders,
   type Topology,
@@ -16,14 +15,15 @@ import {
 } from '../../cluster/model/topology.ts';
 import { type Context, defaultJoinTimeoutMs, stillWaiting } from '../../context/context.ts';
 import type { OperationOptions } from '../../context/options.ts';
-import { advice, say } from '../../core/advice.ts';
+import { advice } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
 import { poll } from '../../core/poll.ts';
+import { say, type Text } from '../../core/text.ts';
 import { withContext } from '../../engine/with-context.ts';
 import { note, type TribEvent, warning } from '../../events/events.ts';
 import { isRunning } from '../../local/process.ts';
 import { addressOf, type LocalCluster, serversIn } from '../../local/state.ts';
-import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
+import { type Address, mention } from '../../protocol/text/addresses.ts';
 import { isMasterAlready } from '../../protocol/text/server-replies.ts';
 import { askLocalServer } from '../../survey/sentinels.ts';
 import { survey } from '../../survey/survey.ts';
@@ -53,15 +53,15 @@ export function replaceEndedMasters(
       pauseMs,
       until: ({ reason }) => reason === undefined,
       onWait: async ({ topology, masters, reason }) => {
-        stillWaiting(context, reason as string);
+        stillWaiting(context, reason as Text);
         if (topology !== undefined) await promoteOne(topology, masters, context);
       },
       giveUp: ({ reason }) =>
-        new TribError('timeout', `No server was restarted: ${reason}, which would return empty.`, {
+        new TribError('timeout', say`No server was restarted: ${reason ?? ''}, which would return empty.`, {
           hint: say`To see why, use ${advice`trib status`}.`,
         }),
     });
-    for (const master of masters) yield lossWarning(nameOfNode(master));
+    for (const master of masters) yield lossWarning(mention(master));
   });
 }
 
@@ -83,7 +83,7 @@ async function findOrphans(
   return {
     topology,
     masters,
-    reason: followed && `no replica has taken over from ${formatAddress(followed)}`,
+    reason: followed && say`no replica has taken over from ${mention(followed)}`,
   };
 }
 
@@ -103,13 +103,13 @@ async function promoteOne(
     if (best === undefined) continue;
     // It refuses if it has just been elected.
     const reply = await pool.at(best).callUnless(takeover, isMasterAlready, { repeatable: false });
-    const message = `${nameOfNode(best)} has the keys of ${nameOfNode(master)}, and takes its place as master.`;
+    const message = say`${mention(best)} has the keys of ${mention(master)}, and takes its place as master.`;
     if (!(reply instanceof ReplyError)) emit(note(message));
     return;
   }
 }
 
-function lossWarning(name: string): TribEvent {
-  const message = `The keys of ${name} were in memory only, and no running replica has them. To keep data, use --keep.`;
+function lossWarning(name: Text): TribEvent {
+  const message = say`The keys of ${name} were in memory only, and no running replica has them. To keep data, use --keep.`;
   return warning(message);
 }

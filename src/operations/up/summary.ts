@@ -1,7 +1,7 @@
 /** What pipes and terminals both show about a local cluster. */
 
 import type { Topology } from '../../cluster/model/topology.ts';
-import type { Text } from '../../core/advice.ts';
+import type { Text } from '../../core/text.ts';
 import { lastValue } from '../../local/directives.ts';
 import { LOOPBACK } from '../../local/listening.ts';
 import type { LocalCluster, LocalNode } from '../../local/state.ts';

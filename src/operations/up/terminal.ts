@@ -5,9 +5,10 @@ import { groupCheckLines, groupColumns } from '../../cli/views/terminal/group.ts
 import { checkLines } from '../../cli/views/terminal/health.ts';
 import { nodeLines } from '../../cli/views/terminal/nodes.ts';
 import { duration, notice } from '../../cli/views/terminal/text.ts';
-import { advice, type Text } from '../../core/advice.ts';
+import { advice } from '../../core/advice.ts';
 import { counted } from '../../core/counted.ts';
 import { plainText } from '../../core/render.ts';
+import type { Text } from '../../core/text.ts';
 import type { Status } from '../../local/status.ts';
 import { accessWords, endedText, entryOf, pidAt, plainAddressesOf, type UpSummary } from './summary.ts';
 

@@ -12,6 +12,7 @@ import { isProfileName } from '../../cli/profiles/word.ts';
 import { refuseStrayNode, warnOfStray, warnOfStrayPattern } from '../../cli/usage/stray-words.ts';
 import { unlessWrong } from '../../cli/usage/usage-error.ts';
 import { TribError } from '../../core/errors.ts';
+import { say } from '../../core/text.ts';
 import { MANIFEST_FILE, NODES_FILE } from '../../plan/backup-manifest.ts';
 import { parseEndpoint } from '../../protocol/text/addresses.ts';
 import { output } from './lines.ts';
@@ -57,7 +58,7 @@ export class Verify extends TribCommand {
     await refuseAmbiguous(from);
     if (!isFolder) refuseStrayNode(followers, 'from');
     const source = isFolder ? undefined : await sourceOf(flags);
-    if (flags.partial && !isFolder) throw new TribError('usage', '--partial needs a backup in --from.');
+    if (flags.partial && !isFolder) throw new TribError('usage', say`--partial needs a backup in --from.`);
     const request = {
       source: source?.seeds ?? { dir: from },
       standalone: flags.standalone,
@@ -85,7 +86,7 @@ async function refuseAmbiguous(word: string): Promise<void> {
   const isPort = /^\d+$/.test(word) && unlessWrong(() => parseEndpoint(word)) !== undefined;
   if (!isPort || statSync(word, { throwIfNoEntry: false })?.isDirectory() !== true) return;
   for (const name of [MANIFEST_FILE, NODES_FILE]) if ((await storedAs(word, name)) !== undefined) return;
-  throw new TribError('usage', `--from ${word} can mean a port, or the folder of that name.`, {
-    hint: `For the server, write --from 127.0.0.1:${word}. For the files, write --from ./${word}.`,
+  throw new TribError('usage', say`--from ${word} can mean a port, or the folder of that name.`, {
+    hint: say`For the server, write --from 127.0.0.1:${word}. For the files, write --from ./${word}.`,
   });
 }

@@ -6,7 +6,7 @@ import {
   type ModuleHost,
   warningOfGap,
 } from '../../cluster/checks/search-indexes.ts';
-import type { Text } from '../../core/advice.ts';
+import type { Text } from '../../core/text.ts';
 import { askIndexGaps, askModuleHost } from '../../survey/search-indexes.ts';
 import type { Ends } from '../../sync/ends.ts';
 import type { DataSet } from '../../transfer/live/data-set.ts';

@@ -3,10 +3,10 @@
 import type { Session } from '../../cli/session.ts';
 import { marked } from '../../cli/views/marks.ts';
 import type { EventOf, Output } from '../../cli/views/output.ts';
-import type { Text } from '../../core/advice.ts';
 import { counted } from '../../core/counted.ts';
 import { keyLines } from '../../core/key-lines.ts';
 import { shortList } from '../../core/short-list.ts';
+import type { Text } from '../../core/text.ts';
 import type { ComparedWith, DataDifference } from '../../plan/reports.ts';
 import { examplesOfKind } from './findings.ts';
 

@@ -19,9 +19,10 @@ import {
 import type { Topology } from '../../cluster/model/topology.ts';
 import { type Context, notReady, stillWaiting } from '../../context/context.ts';
 import type { OperationOptions, SeededOptions } from '../../context/options.ts';
-import { advice, type Hint, say, withFlag } from '../../core/advice.ts';
+import { advice, adviceKey, type Hint, withFlag } from '../../core/advice.ts';
 import { Interrupted } from '../../core/errors.ts';
 import { growing, poll } from '../../core/poll.ts';
+import { distinctTexts, say, type Text } from '../../core/text.ts';
 import { DataWait } from '../../data-wait/wait.ts';
 import { type Worker, workersIn } from '../../data-wait/workers.ts';
 import { withContext } from '../../engine/with-context.ts';
@@ -46,7 +47,7 @@ export interface WaitOptions extends SeededOptions {
 const replyTimeoutMs = 2000;
 
 interface Round {
-  readonly missing: readonly string[];
+  readonly missing: readonly Text[];
   readonly topology?: Topology | undefined;
   /** The survey has failed. */
   readonly isUnreached?: true | undefined;
@@ -85,7 +86,7 @@ export async function untilReady(
     pauseMs: growing(20, 500, 1.5),
     until: ({ missing }) => missing.length === 0,
     onWait: async ({ missing, topology }) => {
-      stillWaiting(context, missing[0] as string, missing.length);
+      stillWaiting(context, missing[0] as Text, missing.length);
       workers = topology && options.for.includes('replicas') ? workersIn(topology) : [];
       await copies.isOverdue();
     },
@@ -97,7 +98,7 @@ export async function untilReady(
   throw copies.explain(
     notReady(
       `The cluster is not ready after ${options.timeoutMs} ms:`,
-      topology === undefined ? [...new Set(missing)] : summarizeMissing(options.for, topology, goals),
+      topology === undefined ? distinctTexts(missing) : summarizeMissing(options.for, topology, goals),
       adviceAfter({ topology: known, missing, isUnreached }, options),
     ),
   );
@@ -111,7 +112,7 @@ function adviceAfter(
   if (ways.some(({ isState }) => !isState)) return ways;
   if (ways.length === 0 && topology && wanted.includes('listed') && lacksOnlyListing(topology, missing))
     return withFlag(
-      'A replica is listed once it has received data, and an idle master sends its first ping after about 10 s. To wait longer, raise --timeout.',
+      say`A replica is listed once it has received data, and an idle master sends its first ping after about 10 s. To wait longer, raise --timeout.`,
       '--timeout',
     );
   const aim = isUnreached
@@ -124,9 +125,9 @@ function adviceAfter(
  * Returns true if the only problem is that CLUSTER SLOTS lacks some replicas. That case needs its own hint,
  * because `trib check` does not report it.
  */
-function lacksOnlyListing(topology: Topology, missing: readonly string[]): boolean {
-  const unlisted = missingFor('listed', topology);
-  return unlistedReplicas(topology).length > 0 && missing.every((text) => unlisted.includes(text));
+function lacksOnlyListing(topology: Topology, missing: readonly Text[]): boolean {
+  const unlisted = missingFor('listed', topology).map(adviceKey);
+  return unlistedReplicas(topology).length > 0 && missing.every((text) => unlisted.includes(adviceKey(text)));
 }
 
 /** Adds to `goals`. */

@@ -4,6 +4,7 @@ import { eventHead } from '../../cli/views/event-head.ts';
 import { groupData } from '../../cli/views/group/data.ts';
 import { shortNames } from '../../cluster/model/node-names.ts';
 import { nodeById } from '../../cluster/model/topology.ts';
+import { rendered } from '../../core/render.ts';
 import { EVENTS_VERSION } from '../../events/events.ts';
 import { shownFinding } from '../../events/shown-events.ts';
 import { formatRanges } from '../../protocol/slots/slot-set.ts';
@@ -59,7 +60,7 @@ export function eventLine(event: LoggedEvent): string {
 }
 
 function eventData({ kind, unixMs, message, nodes }: LoggedEvent): Record<string, unknown> {
-  return { type: kind, at: new Date(unixMs).toISOString(), message, nodes };
+  return { type: kind, at: new Date(unixMs).toISOString(), message: rendered(message), nodes };
 }
 
 function nodeData(node: NodeState, { topology }: WatchState): Record<string, unknown> {

@@ -4,6 +4,8 @@ import type { MapSigns } from '../../cli/views/slot-map.ts';
 import { cutterFor } from '../../cli/views/terminal/columns.ts';
 import { nameOfNode } from '../../cluster/model/topology.ts';
 import { byteCount } from '../../core/byte-count.ts';
+import { plainText } from '../../core/render.ts';
+import { mention } from '../../protocol/text/addresses.ts';
 import type { NodeState } from './sampling/node-states.ts';
 import type { WatchState } from './sampling/state.ts';
 import { type Line, type Naming, type Piece, padEnd, padStart, short } from './text.ts';
@@ -48,7 +50,7 @@ export interface Layout {
 
 /** Announced names can be typed only if they are whole. They may take the room of the role, which the letters show too. */
 export function tableLayout({ nodes, group }: WatchState, width: number, named: Naming): Layout {
-  const nameOf = (node: NodeState): string => named(nameOfNode(node));
+  const nameOf = (node: NodeState): string => plainText(named(mention(node)));
   const usual = { ...layoutFor(width, group === undefined), roleWidth, nameOf, names: nodes.map(nameOf) };
   const isCut = (node: NodeState): boolean =>
     nameOf(node) !== nameOfNode(node) && `  ${nameOf(node)} `.length > usual.nodeWidth;

@@ -5,9 +5,9 @@ import { markColours } from '../../cli/views/marks.ts';
 import type { Finding } from '../../cluster/findings/finding.ts';
 import { mergeLikeFindings } from '../../cluster/findings/like-findings.ts';
 import { describeImpact } from '../../cluster/outages/impact.ts';
-import { linesOfText, mapWords, type Text } from '../../core/advice.ts';
 import { sumOf } from '../../core/collections.ts';
 import { commandLine, plainText } from '../../core/render.ts';
+import { linesOfText, type Text, wordsAndCommands } from '../../core/text.ts';
 import type { WatchState } from './sampling/state.ts';
 import { type Line, type Naming, type Piece, padEnd, rowsOf, wrap } from './text.ts';
 
@@ -36,7 +36,7 @@ export function problemsOf(
     const { severity, message } = finding;
     const [remedy = ''] = severity === 'error' ? adviceOf(finding) : [];
     const label: Piece = [markColours[severity], padEnd(severity, labelWidth)];
-    return { label, text: plainText(named(message)), remedy: remedyLines(mapWords(remedy, named), width) };
+    return { label, text: plainText(named(message)), remedy: remedyLines(named(remedy), width) };
   });
   const [first] = causes;
   if (first === undefined) return { rows: 0, advisedRows: 0, within: () => [] };
@@ -77,7 +77,7 @@ function entry(label: Piece, text: string, width: number, maxLines = Number.POSI
 /** A command has a line of its own, and is never cut or broken. */
 function remedyLines(remedy: Text, width: number): Line[] {
   return linesOfText(remedy)
-    .flat()
+    .flatMap(wordsAndCommands)
     .flatMap((piece, index): Line[] => {
       if (typeof piece === 'object') return [[padEnd('', labelWidth), ['whole', commandLine(piece)]]];
       const words = plainText(piece).replace(/^[.,]/, '').trim();

@@ -13,7 +13,7 @@ import { openSlotsIn } from '../../cluster/slots/open-slots.ts';
 import { openPool } from '../../context/open-pool.ts';
 import type { SeededOptions } from '../../context/options.ts';
 import { delay } from '../../core/clock.ts';
-import { messageOf } from '../../core/errors.ts';
+import { textOfError } from '../../core/errors.ts';
 import { movingSlots } from '../../jobs/moving-slots.ts';
 import { runningJobs } from '../../jobs/running-jobs.ts';
 import type { RunningJob } from '../../plan/job-reports.ts';
@@ -214,7 +214,7 @@ class Watcher {
       await this.survey();
     } catch (error) {
       this.#findings = [
-        { kind: 'unreachable', severity: 'error', message: messageOf(error), nodes: [], slots: [] },
+        { kind: 'unreachable', severity: 'error', message: textOfError(error), nodes: [], slots: [] },
       ];
     }
   }

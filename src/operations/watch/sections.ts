@@ -10,7 +10,9 @@ import { byteCount } from '../../core/byte-count.ts';
 import { sumOf } from '../../core/collections.ts';
 import { counted } from '../../core/counted.ts';
 import { roughly } from '../../core/duration.ts';
+import { plainText } from '../../core/render.ts';
 import type { RunningJob } from '../../plan/job-reports.ts';
+import { mention } from '../../protocol/text/addresses.ts';
 import { type Group, namesOf } from '../../sentinel/group.ts';
 import type { MoveState } from './sampling/moves.ts';
 import type { WatchState } from './sampling/state.ts';
@@ -78,7 +80,7 @@ export function sentinelLines({ sentinels }: Group): Line[] {
     [
       ['dim', 'sentinels  '],
       `${answering} of ${sentinels.length} ${answering === 1 ? 'answers' : 'answer'}`,
-      ...(silent.length === 0 ? [] : [['red', `  no answer: ${namesOf(silent)}`] as const]),
+      ...(silent.length === 0 ? [] : [['red', `  no answer: ${plainText(namesOf(silent))}`] as const]),
     ],
   ];
 }
@@ -93,7 +95,7 @@ export function moveLines(
   if (state.moves.length + state.jobs.length === 0) return [];
   const name = (id: string): string => {
     const sign = signOf.get(id);
-    const shown = cutName(named(nameOfId(state.topology, id)), widestEndOfMove);
+    const shown = cutName(plainText(named(mention(nameOfId(state.topology, id)))), widestEndOfMove);
     return sign === undefined ? shown : withNames ? `${sign} ${shown}` : sign;
   };
   return [
@@ -157,9 +159,9 @@ export function eventLines({ events }: WatchState, named: Naming, width: number)
   return [
     title('events'),
     ...events.toReversed().flatMap(({ unixMs, message }) => {
-      const [time, text] = [`${timeOfDay(unixMs)}  `, named(message)];
+      const [time, text] = [`${timeOfDay(unixMs)}  `, plainText(named(message))];
       // Two long names do not fit into one row.
-      const rows = text === message ? [text] : wrap(text, width - time.length, 2);
+      const rows = text === plainText(message) ? [text] : wrap(text, width - time.length, 2);
       return rows.map((row, at): Line => [['dim', padEnd(at === 0 ? time : '', time.length)], row]);
     }),
   ];

@@ -1,15 +1,17 @@
 /** Formats text for the watch: coloured lines cut to the width of the terminal, and short numbers. */
+
 import stringWidth from 'fast-string-width';
 import { wrapAnsi } from 'fast-wrap-ansi';
 import { cut } from '../../cli/views/cut.ts';
 import type { Colour, Paint } from '../../cli/views/style.ts';
+import type { Text } from '../../core/text.ts';
 
 /** A piece of a line, optionally with a colour. A "whole" piece is not cut: the terminal wraps it. */
 export type Piece = string | readonly [Colour | 'whole', string];
 export type Line = readonly Piece[];
 
-/** Replaces the addresses of nodes in a text by the names to show. */
-export type Naming = (text: string) => string;
+/** Gives the nodes in a text the names to show. */
+export type Naming = (text: Text) => Text;
 
 /** The number of rows that a line takes on a terminal. */
 export function rowsOf(line: Line, width: number): number {

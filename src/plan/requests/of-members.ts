@@ -8,7 +8,9 @@ import {
   replicasOf,
 } from '../../cluster/model/topology.ts';
 import { argumentFor, seedsOf } from '../../cluster/remedies/remedy.ts';
-import { advice, say } from '../../core/advice.ts';
+import { advice } from '../../core/advice.ts';
+import { say } from '../../core/text.ts';
+import { mention } from '../../protocol/text/addresses.ts';
 import { type NodeRef, nameOfRef } from '../plan.ts';
 import { stepsOf } from '../steps/kinds.ts';
 import { idsOf } from '../steps/step-kind.ts';
@@ -29,7 +31,7 @@ export function unmetOfScale({ added, removedIds }: Requests['scale'], run: Ende
   return added
     .filter(({ id }) => !nodeById(after, shardIn(after, id))?.slotCount)
     .map((node) => ({
-      what: `The shard of ${nameOfRef(node)} has no slots.`,
+      what: say`The shard of ${mention(node)} has no slots.`,
       how: say`To give it its share: ${advice`trib rebalance ${seedsOf(after)} --use-empty-masters`}`,
     }));
 }
@@ -47,11 +49,11 @@ export function unmetOfAddNode({ node, as, masterId }: Requests['add-node'], run
     const again = advice`trib add-node ${name} ${seeds} --replica --if-not-exists`;
     return hasRole(member)
       ? []
-      : [{ what: `${name} is no replica.`, how: say`To give it a master: ${again}` }];
+      : [{ what: say`${mention(name)} is no replica.`, how: say`To give it a master: ${again}` }];
   }
   if (member.masterId === undefined) return [];
   const how = say`To make it a master, remove it and add it again: ${advice`trib del-node ${seeds} ${name}`}`;
-  return [{ what: `${name} is a replica of ${nameOfId(after, member.masterId)}.`, how }];
+  return [{ what: say`${mention(name)} is a replica of ${mention(nameOfId(after, member.masterId))}.`, how }];
 }
 
 export function unmetOfReplaceNode({ oldId, node }: Requests['replace-node'], run: EndedRun): Unmet[] {
@@ -73,7 +75,7 @@ export function unmetOfFailover(request: Requests['failover'], run: EndedRun): U
   const how = say`To replace it: ${advice`trib failover ${seedsOf(run.after)} --away-from ${place}`}`;
   return ownersIn(run.after)
     .filter(({ id }) => nodeIds.includes(id))
-    .map((master) => ({ what: `${nameOfNode(master)} is a master in ${place}.`, how }));
+    .map((master) => ({ what: say`${mention(master)} is a master in ${place}.`, how }));
 }
 
 /** The nodes that have not joined or left as the steps of the plan say. */
@@ -103,14 +105,14 @@ export function absentMembers(nodes: readonly NodeRef[], { before, after }: Ende
     const [name, member] = [nameOfRef(node), nodeById(after, node.id)];
     if (member === undefined) {
       const how = say`To add it: ${advice`trib add-node ${name} ${seeds} --if-not-exists`}`;
-      return { what: `${name} is not a member of the cluster.`, how };
+      return { what: say`${mention(name)} is not a member of the cluster.`, how };
     }
     // A refusal counts as an answer, because it comes from a node that is loading its copy or is busy.
     if (member.view !== undefined || member.refusal !== undefined) return [];
     const how = say`Start it again. To see what that needs: ${advice`trib check ${seeds}`}`;
     const isOld = nodeById(before, node.id) !== undefined;
     return {
-      what: `${name} ${isOld ? 'does not answer' : 'has joined the cluster, but no longer answers'}.`,
+      what: say`${mention(name)} ${isOld ? 'does not answer' : 'has joined the cluster, but no longer answers'}.`,
       how,
     };
   });
@@ -122,7 +124,7 @@ function stillMembers(ids: readonly string[], { after }: EndedRun): Unmet[] {
     .map((node) => {
       const drain = node.slotCount > 0 ? ['--drain'] : [];
       return {
-        what: `${nameOfNode(node)} is still a member of the cluster.`,
+        what: say`${mention(node)} is still a member of the cluster.`,
         how: say`To remove it: ${advice`trib del-node ${seedsOf(after)} ${argumentFor(node)} ${drain}`}`,
       };
     });
@@ -132,7 +134,7 @@ function notPromoted(node: NodeRef, { after }: EndedRun): Unmet[] {
   if (nodeById(after, node.id)?.slotCount) return [];
   const name = nameOfRef(node);
   const how = say`To promote it: ${advice`trib failover ${seedsOf(after)} ${name}`}`;
-  return [{ what: `${name} is not the master of its shard.`, how }];
+  return [{ what: say`${mention(name)} is not the master of its shard.`, how }];
 }
 
 function notInShard(member: ClusterNode, masterId: string, run: EndedRun): Unmet[] {
@@ -142,11 +144,11 @@ function notInShard(member: ClusterNode, masterId: string, run: EndedRun): Unmet
   if (shardIn(after, masterId) === own.id || (hasRole(member) && leadsShardOf(own, masterId, run))) return [];
   const [name, seeds] = [nameOfNode(member), seedsOf(after)];
   const wanted = nameOfId(after, masterOfShard(masterId, run)?.id ?? masterId);
-  const what = `${name} is not a replica of ${wanted}${own === member ? '' : `, but of ${nameOfNode(own)}`}.`;
+  const what = say`${mention(name)} is not a replica of ${mention(wanted)}${own === member ? '' : say`, but of ${mention(own)}`}.`;
   const formerId = nodeById(run.before, member.id)?.masterId;
   const hasMigrated = own !== member && own.id !== formerId && replicasOf(after, own.id).length === 1;
   const how = hasMigrated
-    ? say`The cluster moves spare replicas to masters that have none. To give ${wanted} one more, add another node: ${advice`trib add-node NEW_HOST:PORT ${seeds} --replica --master-id ${wanted}`}`
+    ? say`The cluster moves spare replicas to masters that have none. To give ${mention(wanted)} one more, add another node: ${advice`trib add-node NEW_HOST:PORT ${seeds} --replica --master-id ${wanted}`}`
     : say`To make it one: ${advice`trib replicate ${seeds} ${name} ${wanted}`}`;
   return [{ what, how }];
 }

@@ -5,11 +5,13 @@
 
 import { nameOfNode, nodeById, slotOwners } from '../../cluster/model/topology.ts';
 import { seedsOf } from '../../cluster/remedies/remedy.ts';
-import { advice, say } from '../../core/advice.ts';
+import { advice } from '../../core/advice.ts';
 import { sumOf } from '../../core/collections.ts';
 import { counted } from '../../core/counted.ts';
+import { say } from '../../core/text.ts';
 import { SLOT_COUNT } from '../../protocol/slots/key-slot.ts';
 import { formatRanges, nameSlots, rangesOf, SlotSet } from '../../protocol/slots/slot-set.ts';
+import { mention } from '../../protocol/text/addresses.ts';
 import { type NodeRef, nameOfRef, type Step } from '../plan.ts';
 import { distinctNodes } from '../steps/step-kind.ts';
 import type { EndedRun, Requests, Unmet } from './request.ts';
@@ -31,7 +33,10 @@ export function unmetOfReshard(request: Requests['reshard'], run: EndedRun): Unm
   const to = nameOfShard(target, run);
   const rest = advice`trib reshard ${seedsOf(run.after)} --from ${from} --to ${to} --slots ${wanted - moved}`;
   return [
-    { what: `${to} has got ${moved} of ${counted(wanted, 'slot')}.`, how: say`To move the rest: ${rest}` },
+    {
+      what: say`${mention(to)} has got ${moved} of ${counted(wanted, 'slot')}.`,
+      how: say`To move the rest: ${rest}`,
+    },
   ];
 }
 
@@ -51,14 +56,14 @@ export function unmetOfRebalance(request: Requests['rebalance'], run: EndedRun):
     // Two more slots are tolerated, because the share is rounded and some masters take a leftover slot.
     const slack = weight === 0 ? 0 : (has * thresholdPercent) / 100 + 2;
     if (Math.abs(has - share) <= slack) return [];
-    const what = `${nameOfShard(node, run)} has ${counted(has, 'slot')}, and its share is ${Math.round(share)}.`;
+    const what = say`${mention(nameOfShard(node, run))} has ${counted(has, 'slot')}, and its share is ${Math.round(share)}.`;
     return { what, how: say`To even that out: ${again}` };
   });
 }
 
 export function unmetOfDrain({ node }: Requests['drain'], run: EndedRun): Unmet[] {
   return holdersOfShard(node.id, run).map((holder) => ({
-    what: `${nameOfNode(holder)} still has ${counted(holder.slotCount, 'slot')}.`,
+    what: say`${mention(holder)} still has ${counted(holder.slotCount, 'slot')}.`,
     how: say`To move them: ${advice`trib drain ${seedsOf(run.after)} ${nameOfNode(holder)}`}`,
   }));
 }
@@ -92,7 +97,7 @@ function notAt(target: NodeRef, slots: SlotSet, run: EndedRun): Unmet[] {
   const how = missing.every((slot) => owners[slot] !== undefined)
     ? say`To move them there: ${advice`trib reshard ${seeds} --range ${formatRanges(rangesOf(missing), ',')} --to ${name}`}`
     : say`Some of them have no owner. To repair that: ${advice`trib fix ${seeds}`}`;
-  return [{ what: `${name} does not own ${nameSlots(missing)}.`, how }];
+  return [{ what: say`${mention(name)} does not own ${nameSlots(missing)}.`, how }];
 }
 
 function slotsElsewhere(target: NodeRef, slots: SlotSet, run: EndedRun): number[] {

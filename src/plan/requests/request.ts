@@ -1,7 +1,7 @@
 /** Defines what an operator has asked for, and what a run knows when it compares that with the cluster. */
 
 import type { Topology } from '../../cluster/model/topology.ts';
-import type { Text } from '../../core/advice.ts';
+import type { Text } from '../../core/text.ts';
 import type { SlotRange, SlotSet } from '../../protocol/slots/slot-set.ts';
 import type { NodeRef, Plan } from '../plan.ts';
 
@@ -53,7 +53,7 @@ export interface EndedRun {
 /** A part of a request that does not hold. */
 export interface Unmet {
   /** A sentence that says what is missing. */
-  readonly what: string;
+  readonly what: Text;
   /** A sentence with the command that finishes it. */
   readonly how: Text;
 }

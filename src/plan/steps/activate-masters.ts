@@ -5,8 +5,11 @@
  * not. So each master starts as a replica of one of its future replicas, which owns the slots, and is then promoted.
  * Source: Redis cluster.c clusterUpdateState (rejoin_delay), seen on Redis 6.0, 7.0 and 8.0, Valkey 8.1 and 9.1.
  */
+
 import * as v from 'valibot';
-import { type NodeRef, nameOfRef, none, on, type StepKind } from './step-kind.ts';
+import { joinText, say } from '../../core/text.ts';
+import { mention } from '../../protocol/text/addresses.ts';
+import { type NodeRef, none, on, type StepKind } from './step-kind.ts';
 import { keepsKeysAndRoles, leavesNoTrace } from './traits.ts';
 
 export interface ActivateMasters {
@@ -23,7 +26,10 @@ export interface Activation {
 export const activateMastersKind: StepKind<ActivateMasters> = {
   schema: ({ node }) => ({ masters: v.array(v.object({ node, through: node })) }),
   describe: ({ masters }) =>
-    `make ${masters.map(({ node }) => nameOfRef(node)).join(', ')} replicate the owners of their slots and take over (CLIENT PAUSE, CLUSTER FAILOVER TAKEOVER), so that they serve clients at once`,
+    say`make ${joinText(
+      masters.map(({ node }) => mention(node)),
+      ', ',
+    )} replicate the owners of their slots and take over (CLIENT PAUSE, CLUSTER FAILOVER TAKEOVER), so that they serve clients at once`,
   needs: ({ masters }) => masters.flatMap(({ node, through }) => [node, through]),
   rights: ({ masters }) =>
     masters.flatMap(({ node, through }) => [

@@ -1,9 +1,10 @@
 /** Plans the step that gives slots to the node that has their keys, but is no replica of their master. */
 
-import { nameOfNode } from '../../cluster/model/topology.ts';
 import { answeringMasters } from '../../cluster/slots/slot-facts.ts';
-import { formatRanges, type SlotRange, SlotSet } from '../../protocol/slots/slot-set.ts';
-import { type NodeRef, nameOfRef, none, on, type StepKind, slotsAreSettled } from './step-kind.ts';
+import { say } from '../../core/text.ts';
+import { type SlotRange, SlotSet, slotList } from '../../protocol/slots/slot-set.ts';
+import { mention } from '../../protocol/text/addresses.ts';
+import { type NodeRef, none, on, type StepKind, slotsAreSettled } from './step-kind.ts';
 import { carriesNoKeys, nodeIfBlank } from './traits.ts';
 
 export interface Adopt {
@@ -18,14 +19,14 @@ export interface Adopt {
 export const adoptKind: StepKind<Adopt> = {
   schema: ({ node, nodes, slots }) => ({ node, slots, members: nodes }),
   describe: ({ node, slots }) =>
-    `make ${nameOfRef(node)} the master of slots ${formatRanges(slots, ',')}, with the keys that it has`,
+    say`make ${mention(node)} the master of slots ${slotList(slots)}, with the keys that it has`,
   // The cluster may not list the node yet.
   needs: nodeIfBlank,
   whyNot({ node, slots }, topology) {
     const wanted = SlotSet.fromRanges(slots);
     return answeringMasters(topology)
       .filter((master) => master.id !== node.id && wanted.within(master.slots).size > 0)
-      .map((master) => `${nameOfNode(master)} serves some of the slots ${formatRanges(slots, ',')} now.`);
+      .map((master) => say`${mention(master)} serves some of the slots ${slotList(slots)} now.`);
   },
   rights: ({ node }) =>
     on(

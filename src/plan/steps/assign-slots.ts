@@ -1,9 +1,12 @@
 /** Plans the step that assigns unassigned slots to a node. */
+
 import * as v from 'valibot';
 import { slotOwners } from '../../cluster/model/topology.ts';
-import { formatRanges, type SlotRange, SlotSet } from '../../protocol/slots/slot-set.ts';
+import { say } from '../../core/text.ts';
+import { type SlotRange, SlotSet, slotList } from '../../protocol/slots/slot-set.ts';
+import { mention } from '../../protocol/text/addresses.ts';
 import { belongToOthers } from './move-slots.ts';
-import { idsOf, type NodeRef, nameOfRef, none, notShown, on, type StepKind } from './step-kind.ts';
+import { idsOf, type NodeRef, none, notShown, on, type StepKind } from './step-kind.ts';
 import { carriesNoKeys } from './traits.ts';
 
 export interface AssignSlots {
@@ -17,7 +20,7 @@ export interface AssignSlots {
 export const assignSlotsKind: StepKind<AssignSlots> = {
   schema: ({ node, slots }) => ({ node, slots, through: v.optional(node) }),
   describe: ({ node, slots, through }) =>
-    `assign slots ${formatRanges(slots, ',')} to ${through ? `${nameOfRef(through)}, until ${nameOfRef(node)} takes over` : nameOfRef(node)}`,
+    say`assign slots ${slotList(slots)} to ${through ? say`${mention(through)}, until ${mention(node)} takes over` : mention(node)}`,
   needs: holdersOf,
   whyNot({ node, slots, through }, topology) {
     const owners = slotOwners(topology);

@@ -2,8 +2,10 @@
 
 import { nodeById, type Topology } from '../../cluster/model/topology.ts';
 import { failedMigrationsIn } from '../../cluster/slots/migrations.ts';
-import { formatRanges, type SlotRange, SlotSet } from '../../protocol/slots/slot-set.ts';
-import { idsOf, type NodeRef, nameOfRef, on, refTo, type StepKind } from './step-kind.ts';
+import { joinText, say } from '../../core/text.ts';
+import { type SlotRange, SlotSet, slotList } from '../../protocol/slots/slot-set.ts';
+import { mention } from '../../protocol/text/addresses.ts';
+import { idsOf, type NodeRef, on, refTo, type StepKind } from './step-kind.ts';
 import { keepsKeysAndRoles, leavesNoTrace } from './traits.ts';
 
 export interface CancelMigration {
@@ -28,7 +30,7 @@ export function cancelFailedMigrations(topology: Topology, leave = new SlotSet()
 export const cancelMigrationKind: StepKind<CancelMigration> = {
   schema: ({ nodes, slots, text }) => ({ id: text, nodes, slots }),
   describe: ({ nodes, slots }) =>
-    `cancel the failed migration of slots ${formatRanges(slots, ',')} on ${nodes.map(nameOfRef).join(' and ')}`,
+    say`cancel the failed migration of slots ${slotList(slots)} on ${joinText(nodes.map(mention), ' and ')}`,
   needs: ({ nodes }) => nodes,
   rights: ({ nodes }) => on(nodes, 'cluster|migration'),
   changes: ({ nodes }) => idsOf(nodes),

@@ -2,11 +2,14 @@
  * Plans the steps that settle the owner of slots: a master takes unassigned slots, drops a claim that another master
  * has too, and other nodes are notified.
  */
+
 import * as v from 'valibot';
 import { namesOf, nodeById, slotOwners } from '../../cluster/model/topology.ts';
-import { formatRanges, type SlotRange, SlotSet } from '../../protocol/slots/slot-set.ts';
+import { joinText, say } from '../../core/text.ts';
+import { type SlotRange, SlotSet, slotList } from '../../protocol/slots/slot-set.ts';
+import { mention } from '../../protocol/text/addresses.ts';
 import { notMaster } from './open-slots.ts';
-import { idsOf, type NodeRef, nameOfRef, none, on, type StepKind, slotsAreSettled } from './step-kind.ts';
+import { idsOf, type NodeRef, none, on, type StepKind, slotsAreSettled } from './step-kind.ts';
 import { carriesNoKeys, settlesSlots } from './traits.ts';
 
 /** The node claims unassigned slots with an epoch that wins. */
@@ -40,7 +43,7 @@ export interface AnnounceSlots {
 export const takeSlotsKind: StepKind<TakeSlots> = {
   schema: ({ node, slots }) => ({ node, slots, target: v.optional(node) }),
   describe: ({ node, slots, target }) =>
-    `assign the unassigned slots ${formatRanges(slots, ',')} to ${nameOfRef(node)}${target === undefined ? '' : `, migrating to ${nameOfRef(target)}`}`,
+    say`assign the unassigned slots ${slotList(slots)} to ${mention(node)}${target === undefined ? '' : say`, migrating to ${mention(target)}`}`,
   needs: endsOf,
   whyNot(step, topology) {
     const owners = slotOwners(topology);
@@ -48,7 +51,7 @@ export const takeSlotsKind: StepKind<TakeSlots> = {
     const others = [
       ...new Set([...SlotSet.fromRanges(step.slots)].flatMap((slot) => owners[slot] ?? [])),
     ].filter(({ id, view }) => view !== undefined && !idsOf(endsOf(step)).includes(id));
-    const taken = others.length === 0 ? [] : [`Some of its slots belong to ${namesOf(others)} now.`];
+    const taken = others.length === 0 ? [] : [say`Some of its slots belong to ${namesOf(others)} now.`];
     return [...notMaster(nodeById(topology, step.node.id)), ...taken];
   },
   rights: (step) => [
@@ -65,7 +68,7 @@ export const takeSlotsKind: StepKind<TakeSlots> = {
 export const dropClaimKind: StepKind<DropClaim> = {
   schema: ({ node, slots, flag }) => ({ node, owner: node, slots, opens: flag }),
   describe: ({ node, owner, slots }) =>
-    `drop the claim of ${nameOfRef(node)} to slots ${formatRanges(slots, ',')}, which belong to ${nameOfRef(owner)}`,
+    say`drop the claim of ${mention(node)} to slots ${slotList(slots)}, which belong to ${mention(owner)}`,
   needs: ({ node, owner }) => [node, owner],
   rights: ({ node, owner }) => [...on([node, owner], 'cluster|setslot'), ...on([node], 'cluster|delslots')],
   changes: ({ node, owner }) => [node.id, owner.id],
@@ -75,7 +78,7 @@ export const dropClaimKind: StepKind<DropClaim> = {
 export const announceSlotsKind: StepKind<AnnounceSlots> = {
   schema: ({ node, nodes, slots }) => ({ owner: node, slots, nodes }),
   describe: ({ owner, slots, nodes }) =>
-    `notify ${nodes.map(nameOfRef).join(', ')} that slots ${formatRanges(slots, ',')} belong to ${nameOfRef(owner)}`,
+    say`notify ${joinText(nodes.map(mention), ', ')} that slots ${slotList(slots)} belong to ${mention(owner)}`,
   needs: ({ owner }) => [owner],
   rights: none,
   changes: ({ owner }) => [owner.id],

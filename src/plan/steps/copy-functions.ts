@@ -1,7 +1,9 @@
 /** Plans the steps that copy functions: all of them to a new master, and missing ones to a master that receives keys. */
+
 import * as v from 'valibot';
-import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
-import { type NodeRef, nameOfRef, none, on, type StepKind } from './step-kind.ts';
+import { say } from '../../core/text.ts';
+import { type Address, mention } from '../../protocol/text/addresses.ts';
+import { type NodeRef, none, on, type StepKind } from './step-kind.ts';
 import { changesNoShard } from './traits.ts';
 
 export interface CopyFunctions {
@@ -13,7 +15,7 @@ export interface CopyFunctions {
 export const copyFunctionsKind: StepKind<CopyFunctions> = {
   schema: ({ node }) => ({ source: node, target: node }),
   describe: ({ source, target }) =>
-    `copy functions, if any, from ${nameOfRef(source)} to ${nameOfRef(target)}`,
+    say`copy functions, if any, from ${mention(source)} to ${mention(target)}`,
   needs: ({ source, target }) => [source, target],
   rights: none,
   ...changesNoShard,
@@ -40,7 +42,7 @@ export const copyLibrariesKind: StepKind<CopyLibraries> = {
     libraries: texts,
   }),
   describe: ({ source, target, libraries }) =>
-    `copy the functions of ${libraries.join(', ')} from ${formatAddress(source)} to ${nameOfRef(target)}`,
+    say`copy the functions of ${libraries.join(', ')} from ${mention(source)} to ${mention(target)}`,
   needs: ({ target }) => [target],
   rights: ({ target }) => on([target], 'function|load'),
   ...changesNoShard,

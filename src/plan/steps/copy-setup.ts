@@ -1,7 +1,10 @@
 /** Plans the step that gives a new node the users and settings of a member. It names them, and reads them when it runs. */
+
 import * as v from 'valibot';
 import { listOf } from '../../core/counted.ts';
-import { type NodeRef, nameOfRef, on, type StepKind } from './step-kind.ts';
+import { say } from '../../core/text.ts';
+import { mention } from '../../protocol/text/addresses.ts';
+import { type NodeRef, on, type StepKind } from './step-kind.ts';
 import { changesNoShard } from './traits.ts';
 
 export interface CopySetup {
@@ -30,8 +33,8 @@ export const copySetupKind: StepKind<CopySetup> = {
       ...(users.length > 0 ? [listOf('user', users)] : []),
       ...(settings.length > 0 ? [listOf('setting', settings)] : []),
     ];
-    if (parts.length === 0) return `save the users and settings of ${nameOfRef(target)}`;
-    return `copy the ${parts.join(' and the ')} from ${nameOfRef(source)} to ${nameOfRef(target)}`;
+    if (parts.length === 0) return say`save the users and settings of ${mention(target)}`;
+    return say`copy the ${parts.join(' and the ')} from ${mention(source)} to ${mention(target)}`;
   },
   // The source may have left the cluster when the plan is resumed.
   needs: ({ target }) => [target],

@@ -1,7 +1,10 @@
 /** Plans the step that gives all nodes the ACL users of one. It names the users, and reads their rules when it runs. */
+
 import * as v from 'valibot';
 import { listOf } from '../../core/counted.ts';
-import { type NodeRef, nameOfRef, on, type StepKind } from './step-kind.ts';
+import { say } from '../../core/text.ts';
+import { mention } from '../../protocol/text/addresses.ts';
+import { type NodeRef, on, type StepKind } from './step-kind.ts';
 import { keepsKeysAndRoles, leavesNoTrace } from './traits.ts';
 
 export interface NameChanges {
@@ -70,7 +73,7 @@ export const copyUsersKind: StepKind<CopyUsers> = {
       }),
     ),
   }),
-  describe: ({ source }) => `copy the ACL users of ${nameOfRef(source)} to the other nodes`,
+  describe: ({ source }) => say`copy the ACL users of ${mention(source)} to the other nodes`,
   needs: ({ targets }) => targets.map(({ node }) => node),
   rights: ({ targets }) => targets.flatMap((target) => on([target.node], ...commandsFor(target))),
   changes: ({ targets }) => targets.map(({ node }) => node.id),

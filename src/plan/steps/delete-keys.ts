@@ -1,10 +1,12 @@
 /** Plans the step that deletes the keys which pass a filter. */
+
 import * as v from 'valibot';
 import { nodeById, slotHolders } from '../../cluster/model/topology.ts';
 import { byteCount } from '../../core/byte-count.ts';
 import { counted } from '../../core/counted.ts';
 import { describeFilter, type KeyFilter } from '../../core/key-filter.ts';
-import { formatRanges, type SlotRange } from '../../protocol/slots/slot-set.ts';
+import { say } from '../../core/text.ts';
+import { type SlotRange, slotList } from '../../protocol/slots/slot-set.ts';
 import { type NodeRef, none, on, type StepKind } from './step-kind.ts';
 import { changesOnlyKeys } from './traits.ts';
 
@@ -43,9 +45,9 @@ export const deleteKeysKind: StepKind<DeleteKeys> = {
     examples: texts,
   }),
   describe: ({ filter, inSlots, keys, bytes }) => {
-    const place = inSlots === undefined ? '' : ` in slots ${formatRanges(inSlots, ',')}`;
+    const place = inSlots === undefined ? '' : say` in slots ${slotList(inSlots)}`;
     const size = bytes === undefined ? 'size unknown' : byteCount(bytes);
-    return `delete all ${describeFilter(filter)}${place} (${counted(keys, 'key')}, ${size})`;
+    return say`delete all ${describeFilter(filter)}${place} (${counted(keys, 'key')}, ${size})`;
   },
   needs: ({ nodes }, topology) => {
     const answering = nodes.filter(({ id }) => nodeById(topology, id)?.view !== undefined);

@@ -1,8 +1,11 @@
 /** Plans the steps that promote a replica. */
+
 import * as v from 'valibot';
 import { nodeById, type Topology } from '../../cluster/model/topology.ts';
+import { say } from '../../core/text.ts';
+import { mention } from '../../protocol/text/addresses.ts';
 import { followsAnother } from './replicate.ts';
-import { isBlank, type NodeRef, nameOfRef, none, notShown, on, type StepKind } from './step-kind.ts';
+import { isBlank, type NodeRef, none, notShown, on, type StepKind } from './step-kind.ts';
 
 /**
  * "manual": with the master's cooperation, without losing writes; "force": without the master; "takeover": without a
@@ -37,7 +40,7 @@ export function failoverCommand({ way }: Failover): string[] {
 export const failoverKind: StepKind<Failover> = {
   schema: ({ node }) => ({ replica: node, master: node, way: v.picklist(failoverWays) }),
   describe: ({ replica, master, way }) =>
-    `promote ${nameOfRef(replica)} to replace its master ${nameOfRef(master)}${way === 'manual' ? '' : ` (${way})`}`,
+    say`promote ${mention(replica)} to replace its master ${mention(master)}${way === 'manual' ? '' : ` (${way})`}`,
   // The master may be unreachable: --force is for that case.
   needs: ({ replica }) => [replica],
   whyNot: ({ replica, master }, topology) => followsAnother(nodeById(topology, replica.id), master.id),
@@ -64,14 +67,14 @@ export const failoverKind: StepKind<Failover> = {
 export const takeOverKind: StepKind<TakeOver> = {
   schema: ({ node, count }) => ({ node, master: node, refusedSyncs: v.optional(count) }),
   describe: ({ node, master }) =>
-    `make ${nameOfRef(node)} a replica of ${nameOfRef(master)}, wait until it is synchronized, then promote it`,
+    say`make ${mention(node)} a replica of ${mention(master)}, wait until it is synchronized, then promote it`,
   needs: ({ node, master }, topology) => (hasTakenOver(topology, node.id) ? [] : [node, master]),
   whyNot({ node, master }, topology) {
     const moved = followsAnother(nodeById(topology, node.id), master.id);
     if (moved.length > 0) return moved;
     const old = nodeById(topology, master.id);
     const bothServe = hasTakenOver(topology, node.id) && old?.role === 'master' && old.slotCount > 0;
-    return bothServe ? [`${nameOfRef(node)} and ${nameOfRef(master)} both have slots now.`] : [];
+    return bothServe ? [say`${mention(node)} and ${mention(master)} both have slots now.`] : [];
   },
   rights: ({ node }) => on([node], 'cluster|replicate', 'cluster|failover'),
   routes: ({ node, master }) => [{ way: 'take-over', source: master, target: node }],

@@ -7,7 +7,9 @@ import { mastersOf, nodeById } from '../../cluster/model/topology.ts';
 import { countServedSlots } from '../../cluster/outages/impact.ts';
 import { openSlotsOf } from '../../cluster/slots/replica-slots.ts';
 import { counted } from '../../core/counted.ts';
+import { say } from '../../core/text.ts';
 import { SLOT_COUNT } from '../../protocol/slots/key-slot.ts';
+import { mention } from '../../protocol/text/addresses.ts';
 import { containsKeys, isBlank, type NodeRef, none, notShown, on, type StepKind } from './step-kind.ts';
 import { carriesNoKeys } from './traits.ts';
 
@@ -45,7 +47,7 @@ export const forgetKind: StepKind<Forget> = {
     onlyIfFailed: v.optional(flag),
   }),
   describe: ({ name, nodes }) =>
-    `make the ${nodes.length === 1 ? 'other node' : `${nodes.length} other nodes`} forget ${name}`,
+    say`make the ${nodes.length === 1 ? 'other node' : `${nodes.length} other nodes`} forget ${mention(name)}`,
   // Nodes that are unreachable or have left need not forget it.
   needs: ({ nodes }, topology) => (isBlank(topology) ? nodes : []),
   whyNot: ({ id, name, onlyIfFailed }, topology) => {
@@ -53,7 +55,7 @@ export const forgetKind: StepKind<Forget> = {
     if (onlyIfFailed && node !== undefined)
       return isGone(topology, node)
         ? [whyDeadNodesStay(topology) ?? []].flat()
-        : [`${name} is running again.`];
+        : [say`${mention(name)} is running again.`];
     return node?.slotCount === 0 && node.role === 'master' ? containsKeys(node) : [];
   },
   rights: ({ nodes }) => on(nodes, 'cluster|forget'),

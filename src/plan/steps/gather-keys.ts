@@ -1,8 +1,11 @@
 /** Plans the step that moves misplaced keys to the owner of their slots. */
+
 import { nodeById } from '../../cluster/model/topology.ts';
-import { formatRanges, type SlotRange } from '../../protocol/slots/slot-set.ts';
+import { say } from '../../core/text.ts';
+import { type SlotRange, slotList } from '../../protocol/slots/slot-set.ts';
+import { mention } from '../../protocol/text/addresses.ts';
 import { notMaster } from './open-slots.ts';
-import { type NodeRef, nameOfRef, none, notShown, type StepKind } from './step-kind.ts';
+import { type NodeRef, none, notShown, type StepKind } from './step-kind.ts';
 
 export interface GatherKeys {
   readonly kind: 'gather-keys';
@@ -16,7 +19,7 @@ export interface GatherKeys {
 export const gatherKeysKind: StepKind<GatherKeys> = {
   schema: ({ node, slots }) => ({ source: node, target: node, slots }),
   describe: ({ source, target, slots }) =>
-    `move misplaced keys of slots ${formatRanges(slots, ',')} from ${nameOfRef(source)} to their owner ${nameOfRef(target)}`,
+    say`move misplaced keys of slots ${slotList(slots)} from ${mention(source)} to their owner ${mention(target)}`,
   needs: ({ source, target }) => [source, target],
   whyNot: ({ target }, topology) => notMaster(nodeById(topology, target.id)),
   rights: none,

@@ -3,7 +3,8 @@
 import * as v from 'valibot';
 import { slotHolders } from '../../cluster/model/topology.ts';
 import { counted } from '../../core/counted.ts';
-import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
+import { say } from '../../core/text.ts';
+import { type Address, mention } from '../../protocol/text/addresses.ts';
 import { type NodeRef, none, type StepKind } from './step-kind.ts';
 import { changesOnlyKeys } from './traits.ts';
 
@@ -79,7 +80,7 @@ export const importKeysKind: StepKind<ImportKeys> = {
       ? ` of databases ${numbers.join(', ')}`
       : ` of database ${numbers[0]} into database ${targetDbOfStep(step, 0)}`;
     const place = databases === undefined ? '' : chosen;
-    return `${copy ? 'copy' : 'move'} ${counted(keys, 'key')}${place} from ${formatAddress(source)} to ${counted(masters.length, 'master')}`;
+    return say`${copy ? 'copy' : 'move'} ${counted(keys, 'key')}${place} from ${mention(source)} to ${counted(masters.length, 'master')}`;
   },
   needs: ({ masters }) => masters,
   rights: none,

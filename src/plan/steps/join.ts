@@ -1,9 +1,11 @@
 /** Plans the step that adds a new node to a running cluster. */
 
 import { isSettled } from '../../cluster/model/merge.ts';
-import { nameOfNode, nodeById, type Topology } from '../../cluster/model/topology.ts';
+import { nodeById, type Topology } from '../../cluster/model/topology.ts';
 import { counted } from '../../core/counted.ts';
-import { containsKeys, type NodeRef, nameOfRef, on, type StepKind } from './step-kind.ts';
+import { say } from '../../core/text.ts';
+import { mention } from '../../protocol/text/addresses.ts';
+import { containsKeys, type NodeRef, on, type StepKind } from './step-kind.ts';
 import { carriesNoKeys } from './traits.ts';
 
 /** Connects the node with the members, which already know each other. */
@@ -16,7 +18,7 @@ export interface Join {
 export const joinKind: StepKind<Join> = {
   schema: ({ node, nodes }) => ({ node, members: nodes }),
   describe: ({ node, members }) =>
-    `connect ${nameOfRef(node)} to the ${counted(members.length, 'node')} of the cluster, and wait until all know each other`,
+    say`connect ${mention(node)} to the ${counted(members.length, 'node')} of the cluster, and wait until all know each other`,
   // A member that has left need not know the new node.
   needs: ({ node }) => [node],
   outsiders: ({ node }) => [node],
@@ -27,7 +29,7 @@ export const joinKind: StepKind<Join> = {
     const known = idsKnownTo(topology, members);
     if (known.has(node.id)) return [];
     if (view.lines.some((line) => line.id !== node.id && isSettled(line) && !known.has(line.id)))
-      return [`${nameOfNode(found)} has joined another cluster since.`];
+      return [say`${mention(found)} has joined another cluster since.`];
     return containsKeys(found);
   },
   rights: ({ node }) => on([node], 'cluster|meet'),

@@ -1,6 +1,7 @@
 /** Lists all kinds of steps. */
 
 import { nodeById, type Topology } from '../../cluster/model/topology.ts';
+import type { Text } from '../../core/text.ts';
 import { activateMastersKind } from './activate-masters.ts';
 import { adoptKind } from './adopt.ts';
 import { assignSlotsKind } from './assign-slots.ts';
@@ -109,7 +110,7 @@ export function stepsOf<Kind extends Step['kind']>(steps: readonly Step[], kind:
   return steps.filter((step): step is StepOf<Kind> => step.kind === kind);
 }
 
-export function describeStep(step: Step): string {
+export function describeStep(step: Step): Text {
   return kindOf(step).describe(step);
 }
 

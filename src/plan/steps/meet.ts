@@ -1,5 +1,8 @@
 /** Plans the steps that connect nodes and wait until all know each other. */
-import { type NodeRef, nameOfRef, none, on, type StepKind } from './step-kind.ts';
+
+import { joinText, say } from '../../core/text.ts';
+import { mention } from '../../protocol/text/addresses.ts';
+import { type NodeRef, none, on, type StepKind } from './step-kind.ts';
 import { carriesNoKeys, leavesNoTrace } from './traits.ts';
 import { onlyWaits } from './waits.ts';
 
@@ -16,7 +19,7 @@ export interface WaitJoined {
 
 export const meetKind: StepKind<Meet> = {
   schema: ({ nodes }) => ({ nodes }),
-  describe: ({ nodes }) => `connect ${nodes.map(nameOfRef).join(', ')} to each other`,
+  describe: ({ nodes }) => say`connect ${joinText(nodes.map(mention), ', ')} to each other`,
   needs: ({ nodes }) => nodes,
   rights: ({ nodes }) => on(nodes, 'cluster|meet'),
   changes: none,

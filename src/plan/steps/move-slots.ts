@@ -1,15 +1,12 @@
 /** Plans the step that moves slots with their keys between two masters. */
+
 import * as v from 'valibot';
-import {
-  type ClusterNode,
-  nameOfNode,
-  nodeById,
-  slotOwners,
-  type Topology,
-} from '../../cluster/model/topology.ts';
-import { formatRanges, rangesOf, type SlotRange, SlotSet } from '../../protocol/slots/slot-set.ts';
+import { type ClusterNode, nodeById, slotOwners, type Topology } from '../../cluster/model/topology.ts';
+import { distinctTexts, joinText, say, type Text } from '../../core/text.ts';
+import { rangesOf, type SlotRange, SlotSet, slotList } from '../../protocol/slots/slot-set.ts';
+import { mention } from '../../protocol/text/addresses.ts';
 import { notMaster } from './open-slots.ts';
-import { type NodeRef, nameOfRef, none, refTo, type StepKind, slotsAreSettled } from './step-kind.ts';
+import { type NodeRef, none, refTo, type StepKind, slotsAreSettled } from './step-kind.ts';
 
 export interface MoveSlots {
   readonly kind: 'move-slots';
@@ -35,7 +32,7 @@ export function moveStep({ source, target, slots }: Transfer): MoveSlots {
 export const moveSlotsKind: StepKind<MoveSlots> = {
   schema: ({ node, slots, texts }) => ({ source: node, target: node, slots, formerIds: v.optional(texts) }),
   describe: ({ source, target, slots }) =>
-    `move slots ${formatRanges(slots, ',')} from ${nameOfRef(source)} to ${nameOfRef(target)}`,
+    say`move slots ${slotList(slots)} from ${mention(source)} to ${mention(target)}`,
   // A source without slots may have left the cluster.
   needs: (step, topology) => (hasMoved(step, topology) ? [] : [step.source, step.target]),
   whyNot({ source, target, slots }, topology) {
@@ -81,8 +78,8 @@ function ownsAll({ target, slots }: MoveSlots, topology: Topology): boolean {
 export function belongToOthers(
   slots: readonly number[],
   owners: readonly (ClusterNode | undefined)[],
-): string[] {
+): Text[] {
   if (slots.length === 0) return [];
-  const names = slots.map((slot) => (owners[slot] === undefined ? 'no master' : nameOfNode(owners[slot])));
-  return [`Slots ${formatRanges(rangesOf(slots), ',')} belong to ${[...new Set(names)].join(', ')} now.`];
+  const names = slots.map((slot) => (owners[slot] === undefined ? 'no master' : mention(owners[slot])));
+  return [say`Slots ${slotList(rangesOf(slots))} belong to ${joinText(distinctTexts(names), ', ')} now.`];
 }

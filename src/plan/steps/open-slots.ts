@@ -1,8 +1,11 @@
 /** Plans the steps that open slots between two masters, and close slots on one. */
+
 import * as v from 'valibot';
-import { type ClusterNode, nameOfNode, nodeById } from '../../cluster/model/topology.ts';
-import { formatRanges, type SlotRange } from '../../protocol/slots/slot-set.ts';
-import { type NodeRef, nameOfRef, on, type StepKind, slotsAreSettled } from './step-kind.ts';
+import { type ClusterNode, nodeById } from '../../cluster/model/topology.ts';
+import { say, type Text } from '../../core/text.ts';
+import { type SlotRange, slotList } from '../../protocol/slots/slot-set.ts';
+import { mention } from '../../protocol/text/addresses.ts';
+import { type NodeRef, on, type StepKind, slotsAreSettled } from './step-kind.ts';
 import { keepsKeysAndRoles, settlesSlots } from './traits.ts';
 
 /** Sets slots to migrating on the source and importing on the target, replacing any earlier state. */
@@ -35,7 +38,7 @@ export interface CloseOnReplica {
 export const openSlotsKind: StepKind<OpenSlots> = {
   schema: ({ node, slots }) => ({ source: node, target: node, slots }),
   describe: ({ source, target, slots }) =>
-    `open slots ${formatRanges(slots, ',')}: migrating on ${nameOfRef(source)}, importing on ${nameOfRef(target)}`,
+    say`open slots ${slotList(slots)}: migrating on ${mention(source)}, importing on ${mention(target)}`,
   needs: ({ source, target }) => [source, target],
   // A source that has given up its last slot may have become a replica.
   whyNot: ({ target }, topology) => notMaster(nodeById(topology, target.id)),
@@ -53,7 +56,7 @@ export const closeSlotsKind: StepKind<CloseSlots> = {
     slots,
   }),
   describe: ({ node, state, slots }) =>
-    `clear the ${state} state of slots ${formatRanges(slots, ',')} on ${nameOfRef(node)}`,
+    say`clear the ${state} state of slots ${slotList(slots)} on ${mention(node)}`,
   needs: ({ node }) => [node],
   rights: ({ node }) => on([node], 'cluster|setslot'),
   changes: ({ node }) => [node.id],
@@ -63,7 +66,7 @@ export const closeSlotsKind: StepKind<CloseSlots> = {
 export const closeOnReplicaKind: StepKind<CloseOnReplica> = {
   schema: ({ node, slots }) => ({ replica: node, master: node, slots }),
   describe: ({ replica, master, slots }) =>
-    `close slots ${formatRanges(slots, ',')} on replica ${nameOfRef(replica)}, as on its master ${nameOfRef(master)}`,
+    say`close slots ${slotList(slots)} on replica ${mention(replica)}, as on its master ${mention(master)}`,
   needs: ({ master }) => [master],
   rights: ({ master }) => on([master], 'cluster|setslot'),
   changes: ({ master }) => [master.id],
@@ -71,6 +74,6 @@ export const closeOnReplicaKind: StepKind<CloseOnReplica> = {
 };
 
 /** A reason if the node has become a replica. Unreachable nodes are reported elsewhere. */
-export function notMaster(node: ClusterNode | undefined): string[] {
-  return node?.role === 'replica' ? [`${nameOfNode(node)} is no longer a master.`] : [];
+export function notMaster(node: ClusterNode | undefined): Text[] {
+  return node?.role === 'replica' ? [say`${mention(node)} is no longer a master.`] : [];
 }

@@ -1,9 +1,12 @@
 /** Plans the step that makes all nodes list a member at one address. */
+
 import * as v from 'valibot';
 import { addressMismatches } from '../../cluster/addresses/listed-addresses.ts';
 import { isUp } from '../../cluster/model/node-state.ts';
 import { lineIn, type Topology, viewsOf } from '../../cluster/model/topology.ts';
-import { type NodeRef, nameOfRef, on, refTo, type StepKind } from './step-kind.ts';
+import { say } from '../../core/text.ts';
+import { mention } from '../../protocol/text/addresses.ts';
+import { type NodeRef, on, refTo, type StepKind } from './step-kind.ts';
 import { changesNoShard } from './traits.ts';
 
 export interface Readdress {
@@ -17,7 +20,7 @@ export interface Readdress {
 export const readdressKind: StepKind<Readdress> = {
   schema: ({ node, nodes }) => ({ node, ip: v.pipe(v.string(), v.ip()), members: nodes }),
   describe: ({ node, ip }) =>
-    `make all nodes list ${nameOfRef(node)} at the address ${ip}; a node that is in another network follows`,
+    say`make all nodes list ${mention(node)} at the address ${ip}; a node that is in another network follows`,
   needs: ({ node, members }) => [node, ...members],
   rights: ({ members }) => on(members, 'cluster|meet'),
   ...changesNoShard,
@@ -25,7 +28,7 @@ export const readdressKind: StepKind<Readdress> = {
   whyNot: ({ node, ip }, topology) =>
     viewsOf(topology).some((view) => lineIn(view, node.id)?.ip === ip)
       ? []
-      : [`No node lists ${nameOfRef(node)} at ${ip} any more.`],
+      : [say`No node lists ${mention(node)} at ${ip} any more.`],
 };
 
 export function readdressSteps(topology: Topology): Readdress[] {

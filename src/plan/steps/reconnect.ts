@@ -1,6 +1,9 @@
 /** Plans the step that reconnects nodes whose addresses have changed, or that have forgotten each other. */
+
 import * as v from 'valibot';
-import { type NodeRef, nameOfRef, none, on, type StepKind } from './step-kind.ts';
+import { joinText, say } from '../../core/text.ts';
+import { mention } from '../../protocol/text/addresses.ts';
+import { type NodeRef, none, on, type StepKind } from './step-kind.ts';
 import { carriesNoKeys, leavesNoTrace } from './traits.ts';
 
 export interface Reconnect {
@@ -14,7 +17,7 @@ export interface Reconnect {
 export const reconnectKind: StepKind<Reconnect> = {
   schema: ({ nodes, flag }) => ({ nodes, forgotten: v.optional(flag) }),
   describe: ({ nodes, forgotten }) =>
-    `reconnect ${nodes.map(nameOfRef).join(', ')}${forgotten ? '' : ' at their new addresses'}, masters first, and wait until all are connected`,
+    say`reconnect ${joinText(nodes.map(mention), ', ')}${forgotten ? '' : ' at their new addresses'}, masters first, and wait until all are connected`,
   needs: ({ nodes }) => nodes,
   rights: ({ nodes }) => on(nodes, 'cluster|meet'),
   changes: none,

@@ -1,8 +1,11 @@
 /** Plans the steps that change keys because of the journal of a move. Each run derives them anew: those of a plan file are dropped. */
+
 import { counted } from '../../core/counted.ts';
 import { roughly } from '../../core/duration.ts';
-import { formatRanges, type SlotRange } from '../../protocol/slots/slot-set.ts';
-import { type NodeRef, nameOfRef, none, on, type StepKind } from './step-kind.ts';
+import { say } from '../../core/text.ts';
+import { type SlotRange, slotList } from '../../protocol/slots/slot-set.ts';
+import { mention } from '../../protocol/text/addresses.ts';
+import { type NodeRef, none, on, type StepKind } from './step-kind.ts';
 import { changesOnlyKeys } from './traits.ts';
 
 export interface PutBack {
@@ -47,7 +50,7 @@ export const putBackKind: StepKind<PutBack> = {
     ageMs: count,
   }),
   describe: ({ node, keys, isExact, mayBeDeleted, ageMs }) =>
-    `put back ${isExact ? '' : 'up to '}${counted(keys, 'key')} that ${nameOfRef(node)} lacks, from copies that are ${roughly(ageMs)} old${mayBeDeleted ? '; keys that clients have deleted can be among them' : ''}`,
+    say`put back ${isExact ? '' : 'up to '}${counted(keys, 'key')} that ${mention(node)} lacks, from copies that are ${roughly(ageMs)} old${mayBeDeleted ? '; keys that clients have deleted can be among them' : ''}`,
   needs: ({ node }) => [node],
   rights: ({ node }) => on([node], 'dump', 'asking', 'restore-asking'),
   ...changesItsNode,
@@ -56,7 +59,7 @@ export const putBackKind: StepKind<PutBack> = {
 export const deleteOldCopiesKind: StepKind<DeleteOldCopies> = {
   schema: ({ node, slots, count }) => ({ node, owner: node, slots, keys: count }),
   describe: ({ node, owner, slots, keys }) =>
-    `delete the old copies that ${nameOfRef(node)} has of ${counted(keys, 'key')} in slots ${formatRanges(slots, ',')}, which have moved to ${nameOfRef(owner)}`,
+    say`delete the old copies that ${mention(node)} has of ${counted(keys, 'key')} in slots ${slotList(slots)}, which have moved to ${mention(owner)}`,
   needs: ({ node, owner }) => [node, owner],
   rights: ({ node }) =>
     on([node], 'cluster|setslot', 'cluster|getkeysinslot', 'asking', 'dump', 'pttl', 'del'),

@@ -2,8 +2,11 @@
  * Plans the step that allows or prevents a node from becoming a replica of the master that takes the last slot of its
  * shard. It sets the directive cluster-allow-replica-migration.
  */
+
 import * as v from 'valibot';
-import { type NodeRef, nameOfRef, none, on, type StepKind } from './step-kind.ts';
+import { say } from '../../core/text.ts';
+import { mention } from '../../protocol/text/addresses.ts';
+import { type NodeRef, none, on, type StepKind } from './step-kind.ts';
 import { carriesNoKeys, leavesNoTrace } from './traits.ts';
 
 export interface ReplicaMigration {
@@ -27,11 +30,11 @@ export const replicaMigrationKind: StepKind<ReplicaMigration> = {
     replaces: v.optional(flag),
   }),
   describe({ node, allow, emptiedId = node.id, replaces }) {
-    const setting = `cluster-allow-replica-migration of ${nameOfRef(node)}`;
-    if (allow) return `set ${setting} back to yes`;
+    const setting = say`cluster-allow-replica-migration of ${mention(node)}`;
+    if (allow) return say`set ${setting} back to yes`;
     const ofReplica = replaces ? 'stays in its shard' : 'keeps its master when that has no slots left';
     const effect = emptiedId === node.id && !replaces ? 'stays a master' : ofReplica;
-    return `set ${setting} to no temporarily, so that it ${effect}`;
+    return say`set ${setting} to no temporarily, so that it ${effect}`;
   },
   needs: ({ node, emptiedId }) => (emptiedId === undefined ? [node] : []),
   rights: ({ node }) => on([node], 'config|set'),

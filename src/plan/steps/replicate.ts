@@ -1,7 +1,10 @@
 /** Plans the step that makes a node a replica. */
+
 import * as v from 'valibot';
-import { type ClusterNode, nameOfNode, nodeById, type Topology } from '../../cluster/model/topology.ts';
-import { type NodeRef, nameOfRef, on, refTo, type StepKind } from './step-kind.ts';
+import { type ClusterNode, nodeById, type Topology } from '../../cluster/model/topology.ts';
+import { say, type Text } from '../../core/text.ts';
+import { mention } from '../../protocol/text/addresses.ts';
+import { type NodeRef, on, refTo, type StepKind } from './step-kind.ts';
 
 export interface Replicate {
   readonly kind: 'replicate';
@@ -31,7 +34,7 @@ export const replicateKind: StepKind<Replicate> = {
     passingMasterIds: v.optional(texts),
     drainedBefore: v.optional(flag),
   }),
-  describe: ({ node, master }) => `make ${nameOfRef(node)} a replica of ${nameOfRef(master)}`,
+  describe: ({ node, master }) => say`make ${mention(node)} a replica of ${mention(master)}`,
   needs: ({ node, master }) => [node, master],
   whyNot({ node, master, formerMasterId, passingMasterIds = [], drainedBefore = false }, topology) {
     const found = nodeById(topology, node.id);
@@ -39,7 +42,7 @@ export const replicateKind: StepKind<Replicate> = {
     const moved = followsAnother(found, master.id, formerMasterId, ...passingMasterIds);
     if (moved.length > 0 || drainedBefore) return moved;
     const used = found.masterId === undefined && (found.slotCount > 0 || (found.view?.keyCount ?? 0) > 0);
-    return used ? [`${nameOfNode(found)} has slots or keys now, so it cannot become a replica.`] : [];
+    return used ? [say`${mention(found)} has slots or keys now, so it cannot become a replica.`] : [];
   },
   rights: ({ node }) => on([node], 'cluster|replicate'),
   routes: (step, topology) =>
@@ -72,7 +75,7 @@ function follows({ node, master }: Replicate, topology: Topology): boolean {
 }
 
 /** A reason if the node is a replica of none of these masters. */
-export function followsAnother(node: ClusterNode | undefined, ...masterIds: string[]): string[] {
+export function followsAnother(node: ClusterNode | undefined, ...masterIds: string[]): Text[] {
   if (node?.masterId === undefined || masterIds.includes(node.masterId)) return [];
-  return [`${nameOfNode(node)} is a replica of another master now.`];
+  return [say`${mention(node)} is a replica of another master now.`];
 }

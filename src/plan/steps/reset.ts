@@ -1,8 +1,11 @@
 /** Plans the step that resets a node which has left the cluster. */
+
 import type { NodeView } from '../../cluster/model/topology.ts';
+import { say } from '../../core/text.ts';
+import { mention } from '../../protocol/text/addresses.ts';
 import { hasTrait } from '../../protocol/text/releases.ts';
 import { versionFrom } from '../../protocol/text/server-replies.ts';
-import { type NodeRef, nameOfRef, none, on, type StepKind } from './step-kind.ts';
+import { type NodeRef, none, on, type StepKind } from './step-kind.ts';
 import { carriesNoKeys, leavesNoTrace, nodeIfBlank } from './traits.ts';
 
 export interface Reset {
@@ -18,7 +21,7 @@ export function resetModeOf(view: NodeView): 'HARD' | 'SOFT' {
 export const resetKind: StepKind<Reset> = {
   schema: ({ node }) => ({ node }),
   describe: ({ node }) =>
-    `reset ${nameOfRef(node)} (CLUSTER RESET), disconnect its clients (CLIENT KILL) and empty its data file (SAVE or BGREWRITEAOF) unless it is shared`,
+    say`reset ${mention(node)} (CLUSTER RESET), disconnect its clients (CLIENT KILL) and empty its data file (SAVE or BGREWRITEAOF) unless it is shared`,
   // The cluster no longer lists the node, so a survey cannot show whether it answers.
   needs: nodeIfBlank,
   rights: ({ node }) => on([node], 'cluster|reset'),

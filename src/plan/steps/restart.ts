@@ -2,10 +2,13 @@
  * Plans the steps of a rolling restart. They find their node by ID and decide by its present role, since addresses and
  * roles change while they run. How a node is restarted is never part of a plan.
  */
+
 import * as v from 'valibot';
 import type { Persistence } from '../../cluster/checks/restart-risks.ts';
 import { type ClusterNode, nodeById, type Topology } from '../../cluster/model/topology.ts';
-import { type NodeRef, nameOfRef, none, on, type StepKind } from './step-kind.ts';
+import { say } from '../../core/text.ts';
+import { mention } from '../../protocol/text/addresses.ts';
+import { type NodeRef, none, on, type StepKind } from './step-kind.ts';
 import { carriesNoKeys, keepsKeysAndRoles, nodeIfBlank } from './traits.ts';
 
 export interface Restart {
@@ -49,7 +52,7 @@ export const restartKind: StepKind<Restart> = {
     hadPersistence: v.optional(v.picklist(['appendonly', 'save'])),
   }),
   describe: ({ node, handsOver, downtime }) =>
-    `restart ${nameOfRef(node)}${handsOver ? ' after a replica has taken over' : ''}${downtime ? ', with downtime' : ''}`,
+    say`restart ${mention(node)}${handsOver ? ' after a replica has taken over' : ''}${downtime ? ', with downtime' : ''}`,
   // A node that is restarting does not answer, so both steps wait for their node instead of requiring it.
   needs: nodeIfBlank,
   whyNot: () => [],
@@ -65,7 +68,7 @@ export const restartKind: StepKind<Restart> = {
 
 export const failBackKind: StepKind<FailBack> = {
   schema: ({ node, nodes, count }) => ({ node, slot: count, replicas: nodes }),
-  describe: ({ node }) => `make ${nameOfRef(node)} a master again`,
+  describe: ({ node }) => say`make ${mention(node)} a master again`,
   needs: nodeIfBlank,
   whyNot: () => [],
   rights: ({ node, replicas }, topology) =>

@@ -11,8 +11,9 @@ import {
   type Selection,
   savedSelectionFields,
 } from '../../core/selection.ts';
+import { say } from '../../core/text.ts';
 import type { AuxData } from '../../protocol/modules/aux-data.ts';
-import { formatRanges, type SlotRange } from '../../protocol/slots/slot-set.ts';
+import { type SlotRange, slotList } from '../../protocol/slots/slot-set.ts';
 import type { Entries, Fields } from '../field-schemas.ts';
 import { type NodeRef, none, on, type StepKind } from './step-kind.ts';
 import { changesNoShard, changesOnlyKeys } from './traits.ts';
@@ -76,8 +77,8 @@ export const restoreFilesKind: StepKind<RestoreFiles> = {
   describe: ({ files, masters, selection = {}, ranges }) => {
     const keys = files.reduce((sum, file) => sum + file.keys, 0);
     const preposition = Object.keys(selection).length === 0 ? 'of' : 'from';
-    const place = ranges === undefined ? preposition : `in slots ${formatRanges(ranges, ',')} from`;
-    return `restore ${keys} ${describeSelection(normalSelection(selection))} ${place} ${counted(files.length, 'file')} to ${describeTarget(selection, masters.length)}`;
+    const place = ranges === undefined ? preposition : say`in slots ${slotList(ranges)} from`;
+    return say`restore ${keys} ${describeSelection(normalSelection(selection))} ${place} ${counted(files.length, 'file')} to ${describeTarget(selection, masters.length)}`;
   },
   needs: ({ masters }) => masters,
   rights: none,

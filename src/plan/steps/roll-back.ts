@@ -3,13 +3,15 @@
 import * as v from 'valibot';
 import { type ClusterNode, nodeById, type Topology } from '../../cluster/model/topology.ts';
 import { answeringMasters, claimantsBySlot } from '../../cluster/slots/slot-facts.ts';
-import { advice, say } from '../../core/advice.ts';
+import { advice } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
-import { formatRanges, rangesOf, type SlotRange, type SlotSet } from '../../protocol/slots/slot-set.ts';
+import { say } from '../../core/text.ts';
+import { rangesOf, type SlotRange, type SlotSet, slotList } from '../../protocol/slots/slot-set.ts';
+import { mention } from '../../protocol/text/addresses.ts';
 import { hasTrait } from '../../protocol/text/releases.ts';
 import { versionFrom } from '../../protocol/text/server-replies.ts';
 import { notMaster } from './open-slots.ts';
-import { type NodeRef, nameOfRef, none, on, refTo, type StepKind, slotsAreSettled } from './step-kind.ts';
+import { type NodeRef, none, on, refTo, type StepKind, slotsAreSettled } from './step-kind.ts';
 
 export interface RollBack {
   readonly kind: 'roll-back';
@@ -28,7 +30,7 @@ export interface RollBack {
 export const rollBackKind: StepKind<RollBack> = {
   schema: ({ node, slots, text }) => ({ source: node, target: node, slots, bystanderId: v.optional(text) }),
   describe: ({ source, target, slots }) =>
-    `return the keys of slots ${formatRanges(slots, ',')} from ${nameOfRef(source)} to ${nameOfRef(target)}; these slots are not served meanwhile`,
+    say`return the keys of slots ${slotList(slots)} from ${mention(source)} to ${mention(target)}; these slots are not served meanwhile`,
   needs: ({ source, target }) => [source, target],
   whyNot: ({ source, target }, topology) =>
     [source, target].flatMap(({ id }) => notMaster(nodeById(topology, id))),

@@ -1,7 +1,9 @@
 /** Plans the step that lets Sentinels promote a replica. Its servers belong to no cluster, and their IDs are run IDs. */
+
 import * as v from 'valibot';
-import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
-import { type NodeRef, nameOfRef, none, notShown, on, type StepKind } from './step-kind.ts';
+import { joinText, say } from '../../core/text.ts';
+import { type Address, mention } from '../../protocol/text/addresses.ts';
+import { type NodeRef, none, notShown, on, type StepKind } from './step-kind.ts';
 
 /** A replica with keys that its master would overwrite. */
 export interface KeptCopy {
@@ -43,7 +45,7 @@ export const sentinelFailoverKind: StepKind<SentinelFailover> = {
     kept: v.optional(v.array(v.object({ id: text, replicationId: text, keyCount: v.number() }))),
   }),
   describe: ({ contenders, master }) =>
-    `let the Sentinels promote ${contenders.length > 1 ? 'one of ' : ''}${contenders.map(nameOfRef).join(', ')} in place of ${formatAddress(master)}`,
+    say`let the Sentinels promote ${contenders.length > 1 ? 'one of ' : ''}${joinText(contenders.map(mention), ', ')} in place of ${mention(master)}`,
   needs: ({ contenders }) => contenders,
   outsiders: (step) => [...masterOf(step), ...step.contenders, ...step.reordered],
   // The step surveys the group itself.

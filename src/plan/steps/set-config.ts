@@ -1,8 +1,11 @@
 /** Plans the step that changes one setting on several nodes, or on none. */
+
 import * as v from 'valibot';
 import { nodeById } from '../../cluster/model/topology.ts';
 import { groupBy } from '../../core/collections.ts';
-import { idsOf, type NodeRef, nameOfRef, on, type StepKind } from './step-kind.ts';
+import { joinText, say } from '../../core/text.ts';
+import { mention } from '../../protocol/text/addresses.ts';
+import { idsOf, type NodeRef, on, type StepKind } from './step-kind.ts';
 import { keepsKeysAndRoles, leavesNoTrace } from './traits.ts';
 
 export interface SetConfig {
@@ -37,11 +40,11 @@ export const setConfigKind: StepKind<SetConfig> = {
   }),
   describe({ name, value, targets: all, rewrite }) {
     const groups = [...groupBy(all, ({ old }) => old)].map(([old, targets]) => {
-      const names = nodesOf({ targets }).map(nameOfRef).join(', ');
-      return old === undefined ? names : `${names} (was ${shownValue(old)})`;
+      const names = joinText(nodesOf({ targets }).map(mention), ', ');
+      return old === undefined ? names : say`${names} (was ${shownValue(old)})`;
     });
     const follower = name === 'requirepass' ? ', with the masterauth of the default user' : '';
-    return `set ${name} to ${shownValue(value)} on ${groups.join(' and ')}${follower}${rewrite ? ', and save it' : ''}`;
+    return say`set ${name} to ${shownValue(value)} on ${joinText(groups, ' and ')}${follower}${rewrite ? ', and save it' : ''}`;
   },
   needs: nodesOf,
   rights: (step) => on(nodesOf(step), 'config|set', ...(step.rewrite ? ['config|rewrite'] : [])),
@@ -52,7 +55,7 @@ export const setConfigKind: StepKind<SetConfig> = {
     targets.flatMap(({ node }) => {
       const role = nodeById(topology, node.id)?.role;
       const fits = only === undefined || role === undefined || only === `${role}s`;
-      return fits ? [] : `${nameOfRef(node)} is a ${role} now, but the value is for ${only}.`;
+      return fits ? [] : say`${mention(node)} is a ${role} now, but the value is for ${only}.`;
     }),
   runs: 'alone',
 };

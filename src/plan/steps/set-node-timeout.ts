@@ -1,5 +1,8 @@
 /** Plans the step that sets the node timeout of one node. */
-import { type NodeRef, nameOfRef, none, type StepKind } from './step-kind.ts';
+
+import { say } from '../../core/text.ts';
+import { mention } from '../../protocol/text/addresses.ts';
+import { type NodeRef, none, type StepKind } from './step-kind.ts';
 import { changesNoShard, nodeIfBlank } from './traits.ts';
 
 export interface SetNodeTimeout {
@@ -10,7 +13,7 @@ export interface SetNodeTimeout {
 
 export const setNodeTimeoutKind: StepKind<SetNodeTimeout> = {
   schema: ({ node, count }) => ({ node, timeoutMs: count }),
-  describe: ({ node, timeoutMs }) => `set cluster-node-timeout of ${nameOfRef(node)} to ${timeoutMs}`,
+  describe: ({ node, timeoutMs }) => say`set cluster-node-timeout of ${mention(node)} to ${timeoutMs}`,
   // An unreachable node does not prevent the change on the others; it is reported at the end.
   needs: nodeIfBlank,
   // A node that refuses is reported, and does not prevent the change on the others.

@@ -3,10 +3,12 @@
  * compile before it has stated each of them. Each kind has a file here, listed in kinds.ts, and one in
  * src/steps, listed in engine/step-runners.ts.
  */
+
 import { type ClusterNode, nameOfNode, type Topology } from '../../cluster/model/topology.ts';
 import { counted } from '../../core/counted.ts';
+import { say, type Text } from '../../core/text.ts';
 import { type SlotRange, SlotSet } from '../../protocol/slots/slot-set.ts';
-import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
+import { type Address, formatAddress, mention } from '../../protocol/text/addresses.ts';
 import type { Entries, Fields } from '../field-schemas.ts';
 
 export interface NodeRef {
@@ -22,13 +24,13 @@ export interface StepKind<S> {
   /** Its fields in a plan file. */
   schema(fields: Fields): Entries<S>;
   /** Description for an operator, without a full stop: "move slots 0-99 from A to B". */
-  describe(step: S): string;
+  describe(step: S): Text;
   /** Nodes that must answer for the rest of the step; none if it is done. */
   needs(step: S, topology: Topology): readonly NodeRef[];
   /** Servers that it uses although a survey of the cluster may not list them. */
   outsiders?(step: S): readonly NodeRef[];
   /** Reasons why it can no longer be executed, a sentence each; empty if it can or is done. */
-  whyNot(step: S, topology: Topology): string[];
+  whyNot(step: S, topology: Topology): Text[];
   /** Commands without which it would stop halfway. The preflight adds those that carry the keys of its routes. */
   rights(step: S, topology: Topology): readonly Right[];
   /** The nodes to which it gives keys. */
@@ -139,9 +141,9 @@ export function slotsAreSettled(
 }
 
 /** For `whyNot`: a reason if a node that has to be empty is not. */
-export function containsKeys(node: ClusterNode): string[] {
+export function containsKeys(node: ClusterNode): Text[] {
   const keys = node.view?.keyCount ?? 0;
-  return keys > 0 ? [`${nameOfNode(node)} contains ${counted(keys, 'key')} now.`] : [];
+  return keys > 0 ? [say`${mention(node)} contains ${counted(keys, 'key')} now.`] : [];
 }
 
 export function on(nodes: readonly Peer[], ...commands: string[]): Right[] {

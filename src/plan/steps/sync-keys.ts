@@ -11,7 +11,8 @@ import {
   type SavedSelection,
   savedSelectionFields,
 } from '../../core/selection.ts';
-import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
+import { joinText, say } from '../../core/text.ts';
+import { type Address, mention } from '../../protocol/text/addresses.ts';
 import { idsOf, type NodeRef, none, type StepKind } from './step-kind.ts';
 import { changesOnlyKeys } from './traits.ts';
 
@@ -76,8 +77,8 @@ export const syncKeysKind: StepKind<SyncKeys> = {
     const selection = normalSelection({ match, exclude, fromDb, toDb });
     const what =
       Object.keys(selection).length === 0 ? counted(keys, 'key') : `the ${describeSelection(selection)}`;
-    const from = source.map(formatAddress).join(', ');
-    return `sync ${what} from ${from} to ${describeTarget(selection, masters.length)}${endings[until]}`;
+    const from = joinText(source.map(mention), ', ');
+    return say`sync ${what} from ${from} to ${describeTarget(selection, masters.length)}${endings[until]}`;
   },
   needs: ({ masters }) => masters,
   rights: none,

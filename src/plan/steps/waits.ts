@@ -1,6 +1,9 @@
 /** Plans the steps that wait until the nodes agree and serve clients, or a replica is synchronized. */
+
 import { answeringNodes, type Topology } from '../../cluster/model/topology.ts';
-import { type NodeRef, nameOfRef, none, refTo, type StepKind } from './step-kind.ts';
+import { say } from '../../core/text.ts';
+import { mention } from '../../protocol/text/addresses.ts';
+import { type NodeRef, none, refTo, type StepKind } from './step-kind.ts';
 import { changesNoShard } from './traits.ts';
 
 /** Waits until all nodes agree about the owner of every slot. */
@@ -50,7 +53,7 @@ export const waitServingKind: StepKind<WaitServing> = {
 export const waitReplicaSyncKind: StepKind<WaitReplicaSync> = {
   schema: ({ node }) => ({ replica: node, master: node }),
   describe: ({ replica, master }) =>
-    `wait until ${nameOfRef(replica)} has all data of its master ${nameOfRef(master)}`,
+    say`wait until ${mention(replica)} has all data of its master ${mention(master)}`,
   needs: ({ replica, master }) => [replica, master],
   ...onlyWaits,
   follow(step, masterNow) {

@@ -1,10 +1,13 @@
 /** Plans the step that makes used nodes new: without keys, slots or peers, and with new node IDs. */
+
 import * as v from 'valibot';
 import type { NodeView } from '../../cluster/model/topology.ts';
 import { nodeById } from '../../cluster/model/topology.ts';
 import { keysOf } from '../../cluster/outages/copies.ts';
 import { counted } from '../../core/counted.ts';
-import { idsOf, type NodeRef, nameOfRef, none, notShown, on, type StepKind } from './step-kind.ts';
+import { joinText, say, type Text } from '../../core/text.ts';
+import { mention } from '../../protocol/text/addresses.ts';
+import { idsOf, type NodeRef, none, notShown, on, type StepKind } from './step-kind.ts';
 import { carriesNoKeys } from './traits.ts';
 
 export interface Wipe {
@@ -23,13 +26,13 @@ export interface WipeTarget {
 export const wipeKind: StepKind<Wipe> = {
   schema: ({ node, text, count }) => ({ targets: v.array(v.object({ node, runId: text, keys: count })) }),
   describe: (step) =>
-    `reset ${wipedBy(step).map(nameOfRef).join(', ')} (${wipesKeys(step) ? 'FLUSHALL, ' : ''}CLUSTER RESET HARD) and empty their data files (SAVE or BGREWRITEAOF)`,
+    say`reset ${joinText(wipedBy(step).map(mention), ', ')} (${wipesKeys(step) ? 'FLUSHALL, ' : ''}CLUSTER RESET HARD) and empty their data files (SAVE or BGREWRITEAOF)`,
   needs: wipedBy,
   whyNot: ({ targets }, topology) =>
     targets.flatMap(({ node, keys }) => {
       const found = nodeById(topology, node.id);
       return found?.role === 'master' && keysOf(found) > keys
-        ? `${nameOfRef(node)} has ${counted(keysOf(found), 'key')} now, and had ${keys} when the plan was made.`
+        ? say`${mention(node)} has ${counted(keysOf(found), 'key')} now, and had ${keys} when the plan was made.`
         : [];
     }),
   rights: (step) =>
@@ -51,9 +54,12 @@ export function wipesKeys({ targets }: Wipe): boolean {
 }
 
 /** "10 keys on A, 1 key on B"; undefined if there are none. */
-export function keysByNode(views: readonly NodeView[]): string | undefined {
+export function keysByNode(views: readonly NodeView[]): Text | undefined {
   const holders = views.filter(({ keyCount }) => keyCount > 0);
   return (
-    holders.map((view) => `${counted(view.keyCount, 'key')} on ${nameOfRef(view)}`).join(', ') || undefined
+    joinText(
+      holders.map((view) => say`${counted(view.keyCount, 'key')} on ${mention(view)}`),
+      ', ',
+    ) || undefined
   );
 }

@@ -2,6 +2,7 @@
  * Provides a mutable set of hash slots. It converts to and from the 2048-byte bitmap of the cluster bus (bit s is at
  * byte s>>3, 1<<(s&7)) and ranges such as "0-5460 5462".
  */
+import { type Mention, say, type Text } from '../../core/text.ts';
 import { SLOT_COUNT } from './key-slot.ts';
 
 export const SLOT_BITMAP_BYTES = SLOT_COUNT / 8;
@@ -162,9 +163,14 @@ export function formatRange({ first, last }: SlotRange): string {
 }
 
 /** "slot 7" or "slots 0-99,500" */
-export function nameSlots(slots: Iterable<number>): string {
+export function nameSlots(slots: Iterable<number>): Text {
   const set = new SlotSet(slots);
-  return `${set.size === 1 ? 'slot' : 'slots'} ${formatRanges(set.ranges(), ',')}`;
+  return say`${set.size === 1 ? 'slot' : 'slots'} ${slotList(set.ranges())}`;
+}
+
+/** Names slots in a text: "0-99,500". JSON and the library get the whole list, and people the beginning of a long one. */
+export function slotList(ranges: readonly SlotRange[]): Mention {
+  return { of: 'slots', words: formatRanges(ranges, ','), brief: listRanges(ranges) };
 }
 
 export function formatRanges(ranges: readonly SlotRange[], separator = ' '): string {

@@ -4,9 +4,12 @@
  * around an address, which occur in lists that were saved to a file.
  * Source: redis-cli's parseClusterNodeAddress; the redis URI scheme of IANA.
  */
+
 import { compareTexts } from '../../core/compare-texts.ts';
 import { TribError } from '../../core/errors.ts';
 import { foreign } from '../../core/secrets.ts';
+import { shortId } from '../../core/short-id.ts';
+import type { Mention } from '../../core/text.ts';
 
 /** The client address of a node. IPv6 hosts have no brackets. */
 export interface Address {
@@ -44,6 +47,19 @@ const addressInText = /(?:[a-z][a-z0-9+.-]*:\/\/(?:[^@/\r\n]*@)?)?[^\s,\u200b]+/
 /** Formats `host:port`, with brackets around IPv6. */
 export function formatAddress({ host, port }: Address): string {
   return host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`;
+}
+
+/**
+ * Names a node in a text, where a terminal can show its short name. The words are its address, or its short ID if the cluster
+ * has lost the address. A string is one of these two already.
+ */
+export function mention(
+  node: string | Address | { readonly id?: string; readonly address: Address },
+): Mention {
+  if (typeof node === 'string') return { of: 'node', words: node };
+  if (!('address' in node)) return mention(formatAddress(node));
+  const { id, address } = node;
+  return mention(id && (address.host === '' || address.port <= 0) ? shortId(id) : address);
 }
 
 export function sameAddress(a: Address, b: Address): boolean {

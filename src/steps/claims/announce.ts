@@ -35,7 +35,7 @@ export async function announceSlots(step: AnnounceSlots, context: StepContext): 
       try {
         return await announceTo(node, { owner, slots: announced, epoch: own.configEpoch }, context);
       } catch (error) {
-        context.emit({ type: 'retrying', node: node.address, reason: asFailure(error).message });
+        context.emit({ type: 'retrying', node: node.address, reason: asFailure(error).text });
         return 'done';
       }
     }),

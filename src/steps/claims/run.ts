@@ -9,15 +9,16 @@
 import type { Command } from '../../client/command.ts';
 import type { NodeClient } from '../../client/node-client.ts';
 import { joinLimits, type StepContext, type StepOutcome } from '../../context/context.ts';
-import { advice, say } from '../../core/advice.ts';
+import { advice } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
 import { poll } from '../../core/poll.ts';
+import { say, type Text } from '../../core/text.ts';
 import { setSlots } from '../../move/protocol.ts';
 import { takeGivenUp } from '../../move/releases/given-up-slots.ts';
 import { sendAll } from '../../move/slot-commands.ts';
 import type { DropClaim, TakeSlots } from '../../plan/plan.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
-import { formatAddress } from '../../protocol/text/addresses.ts';
+import { mention } from '../../protocol/text/addresses.ts';
 import type { NodeLine } from '../../protocol/text/nodes.ts';
 import { isMaster, ownLineOf, ownsAll } from '../../protocol/text/nodes.ts';
 import { hasTrait } from '../../protocol/text/releases.ts';
@@ -63,7 +64,7 @@ export async function takeSlots(
   ];
   await takeGivenUp(node, toUnbind, () => sendAll(client, taking), context);
   if (taker !== undefined && target !== undefined && importsLast) {
-    const failure = `does not accept that slots belong to ${formatAddress(node.address)}`;
+    const failure = say`does not accept that slots belong to ${mention(node.address)}`;
     await untilView(taker, failure, (view) => ownsAll(view, node.id, missing), context);
     // Each node has its own connection to the other. A packet without the claim may arrive on one after the claim on the other.
     await Promise.all([untilPonged(taker, node.id, context), untilPonged(client, target.id, context)]);
@@ -80,12 +81,12 @@ async function mayTakeUnclaimed(client: NodeClient): Promise<boolean> {
 /** Waits until the cluster bus has brought the node to this view. `failure` follows its name in the error. */
 async function untilView(
   client: NodeClient,
-  failure: string,
+  failure: Text,
   isReached: (lines: readonly NodeLine[]) => boolean,
   context: StepContext,
 ): Promise<void> {
   const giveUp = () =>
-    new TribError('timeout', `${formatAddress(client.address)} ${failure}.`, {
+    new TribError('timeout', say`${mention(client.address)} ${failure}.`, {
       hint: say`All nodes must reach each other. To find broken links, use ${advice`trib check`}.`,
     });
   await poll(async () => isReached(await fetchNodes(client)), { ...joinLimits(context), giveUp });
@@ -119,7 +120,7 @@ export async function dropClaim(
   if (!isMaster(lines.find(({ id }) => id === owner.id))) {
     throw new TribError(
       'unsafe',
-      `${formatAddress(loser.address)} does not know that ${formatAddress(winner.address)} is a master, so it cannot give slots to it.`,
+      say`${mention(loser.address)} does not know that ${mention(winner.address)} is a master, so it cannot give slots to it.`,
       { hint: say`All nodes must know each other. To find those that do not, use ${advice`trib check`}.` },
     );
   }
@@ -140,7 +141,7 @@ export async function dropClaim(
 function requireMaster(lines: readonly NodeLine[], { address }: NodeClient): NodeLine {
   const own = ownLineOf(lines);
   if (isMaster(own)) return own;
-  throw new TribError('unsafe', `${formatAddress(address)} is no longer a master.`, {
+  throw new TribError('unsafe', say`${mention(address)} is no longer a master.`, {
     hint: say`It has failed over. Run ${advice`trib fix`} again.`,
   });
 }

@@ -7,12 +7,14 @@ import { ifFailed } from '../../client/command.ts';
 import { isUp } from '../../cluster/model/node-state.ts';
 import { nodeById } from '../../cluster/model/topology.ts';
 import type { StepContext } from '../../context/context.ts';
-import { advice, asAlternative, say, withFlag } from '../../core/advice.ts';
+import { advice, asAlternative, withFlag } from '../../core/advice.ts';
 import { Interrupted, TribError } from '../../core/errors.ts';
 import { poll } from '../../core/poll.ts';
+import { say } from '../../core/text.ts';
 import { doubtWarning } from '../../events/events.ts';
 import { type NodeRef, nameOfRef } from '../../plan/plan.ts';
 import type { Failover } from '../../plan/steps/failover.ts';
+import { mention } from '../../protocol/text/addresses.ts';
 import { replicationIdOf } from '../../protocol/text/history.ts';
 import { type InfoFields, infoNumber } from '../../protocol/text/info.ts';
 import { ownLineOf } from '../../protocol/text/nodes.ts';
@@ -46,14 +48,14 @@ export async function refuseStalledReplica(step: Failover, context: StepContext)
   };
   if (await poll(follows, { clock, signal, timeoutMs: followsWithinMs })) return comparedMs;
   if (signal.aborted) throw new Interrupted();
-  const [replica, master] = [nameOfRef(step.replica), nameOfRef(step.master)];
+  const [replica, master] = [mention(step.replica), nameOfRef(step.master)];
   throw new TribError(
     'unsafe',
-    `${replica} has not confirmed the latest writes of ${master} within ${followsWithinMs / 1000} s. Its promotion would undo all that it lacks.`,
+    say`${replica} has not confirmed the latest writes of ${mention(master)} within ${followsWithinMs / 1000} s. Its promotion would undo all that it lacks.`,
     {
       reason: 'replica-not-ready',
       hint: [
-        say`${master} is still the master. Try again when the replica follows it: ${advice`trib wait ${master} --for replicas`}`,
+        say`${mention(master)} is still the master. Try again when the replica follows it: ${advice`trib wait ${master} --for replicas`}`,
         asAlternative(withFlag('To discard these writes, add --allow-data-loss.', '--allow-data-loss')),
       ],
     },
@@ -71,13 +73,13 @@ export async function warnUnlessHeard(
   const hasHeard = await poll(isOut, { clock, timeoutMs: hearsWithinMs });
   const tookMs = clock.monotonicMs() - comparedMs;
   if (hasHeard && (tookMs <= hearsWithinMs || !(await hasWrittenSince(step, context)))) return;
-  const [replica, master] = [nameOfRef(step.replica), nameOfRef(step.master)];
+  const [replica, master] = [mention(step.replica), mention(step.master)];
   emit(
     doubtWarning(
       'two-masters',
       hasHeard
-        ? `${master} has heard only after ${(tookMs / 1000).toFixed(1)} s that ${replica} has replaced it. Writes that it has accepted meanwhile may be lost.`
-        : `${master} has not heard that ${replica} has replaced it. The writes that it accepts until then will be lost. To keep clients from it, stop that server.`,
+        ? say`${master} has heard only after ${(tookMs / 1000).toFixed(1)} s that ${replica} has replaced it. Writes that it has accepted meanwhile may be lost.`
+        : say`${master} has not heard that ${replica} has replaced it. The writes that it accepts until then will be lost. To keep clients from it, stop that server.`,
     ),
   );
 }

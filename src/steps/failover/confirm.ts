@@ -2,11 +2,12 @@
 
 import { asFailure } from '../../client/command.ts';
 import type { StepContext } from '../../context/context.ts';
-import { advice, say } from '../../core/advice.ts';
+import { advice } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
-import { nameOfRef } from '../../plan/plan.ts';
+import { say, type Text } from '../../core/text.ts';
 import type { Failover } from '../../plan/steps/failover.ts';
 import { stepsOf } from '../../plan/steps/kinds.ts';
+import { mention } from '../../protocol/text/addresses.ts';
 import { fetchOwnNode } from '../../survey/cluster-nodes.ts';
 import { isBesideMaster } from './beside-master.ts';
 import { askOpinions } from './opinions.ts';
@@ -17,18 +18,18 @@ export async function confirmPromotions(context: StepContext): Promise<void> {
   for (const step of plan.operation === 'failover' ? stepsOf(plan.steps, 'failover') : []) {
     const reason = await whyNotServing(step, context);
     if (reason !== undefined)
-      throw new TribError('failed', `${nameOfRef(step.replica)} was promoted, but ${reason}`, {
+      throw new TribError('failed', say`${mention(step.replica)} was promoted, but ${reason}`, {
         hint: say`Before you stop any node of its shard, see ${advice`trib check`}.`,
       });
   }
 }
 
-async function whyNotServing(step: Failover, context: StepContext): Promise<string | undefined> {
+async function whyNotServing(step: Failover, context: StepContext): Promise<Text | undefined> {
   const { pool } = context;
   const { forReplica, answers } = await askOpinions(step, pool);
   // The replica is asked last: a node that has gone silent delays the opinions.
   const own = await fetchOwnNode(pool.at(step.replica)).catch(asFailure);
-  if (own instanceof TribError) return `cannot be asked any more. ${own.message}`;
+  if (own instanceof TribError) return say`cannot be asked any more. ${own.text}`;
   if (!own?.slots.length) return 'has lost its slots again.';
   // In an outage, a takeover is meant to do without the majority.
   if (step.way === 'takeover' && !isBesideMaster(step, context)) return undefined;

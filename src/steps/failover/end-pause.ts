@@ -6,11 +6,12 @@
 import { asFailure, ifFailed } from '../../client/command.ts';
 import { isLocked, lockSettings } from '../../cluster/settings/write-lock.ts';
 import type { Context } from '../../context/context.ts';
-import { say } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
 import { poll } from '../../core/poll.ts';
+import { say } from '../../core/text.ts';
 import { note } from '../../events/events.ts';
-import { type NodeRef, nameOfRef } from '../../plan/plan.ts';
+import type { NodeRef } from '../../plan/plan.ts';
+import { mention } from '../../protocol/text/addresses.ts';
 import { fieldsOf } from '../../protocol/text/fields.ts';
 import { serverHasBug } from '../../protocol/text/server-bugs.ts';
 import { brandedVersion } from '../../protocol/text/server-replies.ts';
@@ -33,7 +34,7 @@ export async function endPause(former: NodeRef, { pool, clock, emit }: Context):
     const settings = fieldsOf((await client.callAllOrFail(configGets(lockSettings), options)).flat());
     if (!isLocked(settings)) await client.callOrFail(['CLIENT', 'UNPAUSE'], options);
   } catch (error) {
-    const message = `${nameOfRef(former)} runs ${brandedVersion(info)}, which pauses its writers and its replication for 10 s after a failover. trib could not end that pause.`;
+    const message = say`${mention(former)} runs ${brandedVersion(info)}, which pauses its writers and its replication for 10 s after a failover. trib could not end that pause.`;
     emit(note(say`${message} ${asFailure(error).text}`));
   }
 }

@@ -17,17 +17,18 @@ import { peerOfLine } from '../../client/peer.ts';
 import { isFailing } from '../../cluster/model/merge.ts';
 import { lineIn, type NodeView, nodeById } from '../../cluster/model/topology.ts';
 import { joinLimits, type StepContext, stillWaiting, uninterruptible } from '../../context/context.ts';
-import { advice, say, type Text } from '../../core/advice.ts';
+import { advice } from '../../core/advice.ts';
 import { Interrupted, TribError } from '../../core/errors.ts';
 import { type Attempt, poll } from '../../core/poll.ts';
+import { say, type Text } from '../../core/text.ts';
 import { note } from '../../events/events.ts';
 import type { NodeRef } from '../../plan/plan.ts';
 import type { Failover, FailoverWay } from '../../plan/steps/failover.ts';
 import { failoverCommand } from '../../plan/steps/failover.ts';
-import { formatAddress } from '../../protocol/text/addresses.ts';
+import { mention } from '../../protocol/text/addresses.ts';
 import { isMaster } from '../../protocol/text/nodes.ts';
 import { isMasterAlready, isMasterAway } from '../../protocol/text/server-replies.ts';
-import { askNode } from '../../survey/ask-node.ts';
+import { askNode, isView } from '../../survey/ask-node.ts';
 import { askNodeTimeoutMs } from '../../survey/ask-settings.ts';
 import { isBesideMaster, refuseStalledReplica, warnUnlessHeard } from './beside-master.ts';
 
@@ -114,7 +115,7 @@ async function sendFailover(step: Failover, context: StepContext): Promise<numbe
   if (isMasterAway(reply.message)) {
     throw new TribError(
       'unsafe',
-      `${formatAddress(node.address)} is not connected to its master, which therefore cannot hand over.`,
+      say`${mention(node.address)} is not connected to its master, which therefore cannot hand over.`,
       {
         reason: 'replica-not-ready',
         hint: 'To promote it anyway, use trib failover with --force. Writes that it has not received are lost.',
@@ -139,10 +140,10 @@ export function refuseOtherShard(
   const [planned, found] = [master.id, present?.id ?? ''].map((id) => nodeById(restarts.topology, id));
   if (present === undefined || planned === undefined || found === undefined) return;
   if ((planned.masterId ?? planned.id) === (found.masterId ?? found.id)) return;
-  const [name, other] = [replica, peerOfLine(present)].map(({ address }) => formatAddress(address));
+  const [name, other] = [mention(replica.address), mention(peerOfLine(present).address)];
   throw new TribError(
     'unsafe',
-    `${name} was not promoted, because it follows ${other} of another shard now.`,
+    say`${name} was not promoted, because it follows ${other} of another shard now.`,
     {
       hint: say`The cluster moves spare replicas to masters that have none. See ${advice`trib check`}.`,
     },
@@ -161,17 +162,17 @@ async function untilPromoted(step: Failover, firstSentMs: number, context: StepC
   const { replica, master, way } = step;
   const { signal } = context;
   let sentMs = firstSentMs;
-  const name = formatAddress(replica.address);
+  const name = mention(replica.address);
   let [isMistaken, wasUnlinked, willPass, isSilent] = [false, false, false, false];
   let [attempts, maxAttempts, attemptAtMs] = [1, 2, 0];
-  const giveUp = (reason: string | undefined) =>
+  const giveUp = (reason: Text = '') =>
     isSilent
-      ? new TribError('timeout', `It is unknown whether ${name} was promoted: ${reason}.`, {
+      ? new TribError('timeout', say`It is unknown whether ${name} was promoted: ${reason}.`, {
           hint: say`See ${advice`trib check`}.`,
         })
       : signal.aborted
         ? new Interrupted()
-        : new TribError('timeout', `${name} was not promoted: ${reason}.`, {
+        : new TribError('timeout', say`${name} was not promoted: ${reason}.`, {
             hint: say`The slots keep their owner. See ${advice`trib check`}.${strongerWays[way]}`,
           });
   // A replica that has lost an election, as right after another one, stands again after four node timeouts.
@@ -186,11 +187,11 @@ async function untilPromoted(step: Failover, firstSentMs: number, context: StepC
       ? attemptAtMs + (mayRepeat() ? secondMs : 0) + attemptMs
       : Math.min(context.joinTimeoutMs, 2 * attemptMs);
   };
-  const whyNot = async (attempt: Attempt): Promise<string | undefined> => {
+  const whyNot = async (attempt: Attempt): Promise<Text | undefined> => {
     willPass = false;
     const view = await askNode(context.pool, replica).catch(reasonToWait);
-    isSilent = typeof view === 'string';
-    if (typeof view === 'string') return view;
+    isSilent = !isView(view);
+    if (!isView(view)) return view;
     if (hasWon(view, master)) return undefined;
     const wasMistaken = isMistaken;
     isMistaken = isServing(view);
@@ -205,15 +206,16 @@ async function untilPromoted(step: Failover, firstSentMs: number, context: StepC
     const reason = whyNotYet(view, master);
     const hasMaster = view.lines.some((line) => line.id === master.id && line.linkState === 'connected');
     willPass = standsAgain && (reason === noVotes || (isUnlinked && hasMaster));
-    stillWaiting(context, `${name} is not a master yet: ${reason}`);
+    stillWaiting(context, say`${name} is not a master yet: ${reason}`);
     return reason;
   };
   let isTold = false;
   await poll(whyNot, {
     ...{ ...joinLimits(uninterruptible(context)), timeoutMs, giveUp },
     until: (reason) => reason === undefined,
-    onWait: (reason, { elapsedMs }) => {
-      if (!isTold && elapsedMs > usualMs) context.emit(note(`Waiting until ${name} is a master: ${reason}.`));
+    onWait: (reason = '', { elapsedMs }) => {
+      if (!isTold && elapsedMs > usualMs)
+        context.emit(note(say`Waiting until ${name} is a master: ${reason}.`));
       isTold = elapsedMs > usualMs;
     },
   });
@@ -223,7 +225,7 @@ async function untilPromoted(step: Failover, firstSentMs: number, context: StepC
 const noVotes = 'its master has not handed over, or the other masters have not voted for it';
 
 /** The most likely reason, from the replica's own view. */
-function whyNotYet(view: NodeView, master: NodeRef): string {
+function whyNotYet(view: NodeView, master: NodeRef): Text {
   if (isServing(view))
     return 'it counts the votes of an earlier election, and the other nodes do not accept it';
   const voters = view.lines.filter(({ flags, slots }) => flags.includes('master') && slots.length > 0);
@@ -231,8 +233,7 @@ function whyNotYet(view: NodeView, master: NodeRef): string {
   if (able.length <= voters.length / 2) {
     return `it reaches only ${able.length} of ${voters.length} masters with slots, which is no majority`;
   }
-  if (view.masterLinkUp === false)
-    return `it is not connected to its master ${formatAddress(master.address)}`;
+  if (view.masterLinkUp === false) return say`it is not connected to its master ${mention(master.address)}`;
   const ofMaster = view.lines.find(({ id }) => id === master.id);
   if (ofMaster?.slots.length === 0) return 'its master has no slots';
   return noVotes;

@@ -7,8 +7,9 @@
 import { type StepContext, stillWaiting } from '../../context/context.ts';
 import { Interrupted } from '../../core/errors.ts';
 import { poll } from '../../core/poll.ts';
+import { say } from '../../core/text.ts';
 import type { NodeRef } from '../../plan/plan.ts';
-import { formatAddress } from '../../protocol/text/addresses.ts';
+import { mention } from '../../protocol/text/addresses.ts';
 import { askNodeTimeoutMs } from '../../survey/ask-settings.ts';
 
 /** The rejoin delay is the node timeout, within these limits. */
@@ -30,7 +31,7 @@ export async function untilRejoinDelayEnds(
   const { pool, clock, signal } = context;
   const nodeTimeoutMs = await askNodeTimeoutMs(pool.at(node));
   const endMs = joinedMs + Math.min(longestRejoinMs, Math.max(shortestRejoinMs, nodeTimeoutMs));
-  const example = `${formatAddress(node.address)} has just joined, and could still refuse clients as a master`;
+  const example = say`${mention(node.address)} has just joined, and could still refuse clients as a master`;
   const onWait = () => stillWaiting(context, example);
   if (!(await poll(() => clock.monotonicMs() >= endMs, { clock, signal, pauseMs, onWait })))
     throw new Interrupted();

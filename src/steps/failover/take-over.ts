@@ -3,13 +3,13 @@
 import { ifFailed } from '../../client/command.ts';
 import type { StepContext, StepOutcome } from '../../context/context.ts';
 import { TribError } from '../../core/errors.ts';
+import { say } from '../../core/text.ts';
 import type { MoveContext } from '../../move/context.ts';
 import type { NodeRef } from '../../plan/plan.ts';
 import { slotsOfPlan } from '../../plan/slots-of-plan.ts';
 import type { TakeOver } from '../../plan/steps/failover.ts';
 import { stepsOf } from '../../plan/steps/kinds.ts';
-import { nameOfRef } from '../../plan/steps/step-kind.ts';
-import { formatAddress } from '../../protocol/text/addresses.ts';
+import { mention } from '../../protocol/text/addresses.ts';
 import { serverHas } from '../../protocol/text/server-replies.ts';
 import { untilAppendOnlyFile } from '../../routines/append-only-file.ts';
 import { askNode } from '../../survey/ask-node.ts';
@@ -63,7 +63,7 @@ async function refuseClosedPort(
   if (closed === undefined) return;
   throw new TribError(
     'unsafe',
-    `${nameOfRef(prober)} cannot connect to ${formatAddress(closed.address)}, so replicas may be unable to follow that node: ${closed.cause}.`,
-    { hint: `${nameOfRef(master)} is still the master. ${closed.remedy}.` },
+    say`${mention(prober)} cannot connect to ${mention(closed.address)}, so replicas may be unable to follow that node: ${closed.cause}.`,
+    { hint: say`${mention(master)} is still the master. ${closed.remedy}.` },
   );
 }

@@ -6,11 +6,13 @@
 
 import { ifFailed } from '../../client/command.ts';
 import type { StepContext } from '../../context/context.ts';
-import { advice, say, type Text } from '../../core/advice.ts';
+import { advice } from '../../core/advice.ts';
 import { type ErrorCode, TribError, type TribErrorOptions } from '../../core/errors.ts';
 import { poll } from '../../core/poll.ts';
+import { say, type Text } from '../../core/text.ts';
 import { nameOfRef } from '../../plan/plan.ts';
 import type { Failover } from '../../plan/steps/failover.ts';
+import { mention } from '../../protocol/text/addresses.ts';
 import { cutOf, hasNothingBeyond } from '../../protocol/text/history.ts';
 import { ownLineOf } from '../../protocol/text/nodes.ts';
 import { presenceOf } from '../../survey/presence.ts';
@@ -42,11 +44,11 @@ export async function untilHeard(
       cause: error,
     });
   });
-  const [replica, master] = [nameOfRef(step.replica), nameOfRef(step.master)];
+  const [replica, master] = [mention(step.replica), mention(step.master)];
   if (!(await poll(() => isOver(step, context), { clock, timeoutMs: pauseMs })))
     throw new Unheard(
       'failed',
-      `${replica} has won its election, but ${master} has not heard of that, so both may accept writes.`,
+      say`${replica} has won its election, but ${master} has not heard of that, so both may accept writes.`,
       {
         hint: choiceFor(step),
       },
@@ -54,13 +56,13 @@ export async function untilHeard(
   if (clock.monotonicMs() - beganMs >= pauseMs && (await hasWrittenSince(step, context)))
     throw new Unheard(
       'failed',
-      `${replica} was promoted, but ${master} has heard of that too late. Writes that it has accepted meanwhile may be lost.`,
+      say`${replica} was promoted, but ${master} has heard of that too late. Writes that it has accepted meanwhile may be lost.`,
     );
 }
 
 function choiceFor({ replica, master }: Failover): Text {
-  const [promoted, owner] = [nameOfRef(replica), nameOfRef(master)];
-  return say`When they meet again, ${promoted} takes the shard, which undoes all later writes on ${owner}. See ${advice`trib check ${owner}`}. If most nodes still follow ${owner}, CLUSTER BUMPEPOCH there keeps its writes, and undoes those on ${promoted} instead.`;
+  const [promoted, owner] = [mention(replica), nameOfRef(master)];
+  return say`When they meet again, ${promoted} takes the shard, which undoes all later writes on ${mention(owner)}. See ${advice`trib check ${owner}`}. If most nodes still follow ${mention(owner)}, CLUSTER BUMPEPOCH there keeps its writes, and undoes those on ${promoted} instead.`;
 }
 
 async function isSilent({ replica }: Failover, context: StepContext): Promise<boolean> {

@@ -8,7 +8,8 @@ import type { Peer } from '../../client/peer.ts';
 import { ClientPool } from '../../client/pool.ts';
 import { OtherServer } from '../../client/proof.ts';
 import { TribError } from '../../core/errors.ts';
-import { formatAddress, isLoopback, sameAddress } from '../../protocol/text/addresses.ts';
+import { say, type Text } from '../../core/text.ts';
+import { formatAddress, isLoopback, mention, sameAddress } from '../../protocol/text/addresses.ts';
 import { infoNumber } from '../../protocol/text/info.ts';
 import { isRoutable } from '../../protocol/text/ips.ts';
 import type { KeyRouter } from '../../survey/key-router.ts';
@@ -47,7 +48,7 @@ export async function isInDoubt({ source, sources, masters, router, pool }: Rout
   const other = (await Promise.all(answers).finally(() => own.close())).find(
     (answer) => answer instanceof OtherServer,
   );
-  if (other !== undefined) throw wrongRoute(other.message, 'No key was sent.');
+  if (other !== undefined) throw wrongRoute(other.text, 'No key was sent.');
   // A forwarded port may have the number of the original.
   return (
     unproven.length > 0 ||
@@ -72,7 +73,7 @@ export async function refuseClosedPorts(
     if (reason === undefined) continue;
     throw new TribError(
       'timeout',
-      `${formatAddress(source.address)} cannot send keys to ${formatAddress(listed)}: ${reason}.`,
+      say`${mention(source.address)} cannot send keys to ${mention(listed)}: ${reason}.`,
       {
         hint: 'No key was sent. Open that port to the source, or use trib sync --once, which carries the keys through its own connections.',
       },
@@ -80,8 +81,8 @@ export async function refuseClosedPorts(
   }
 }
 
-export function wrongRoute(evidence: string, consequence: string): TribError {
-  return new TribError('unsafe', `The source would send its keys to the wrong server. ${evidence}`, {
+export function wrongRoute(evidence: Text, consequence: string): TribError {
+  return new TribError('unsafe', say`The source would send its keys to the wrong server. ${evidence}`, {
     hint: `${consequence} Use trib sync --once, which carries the keys through its own connections.`,
   });
 }

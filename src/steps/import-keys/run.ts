@@ -6,16 +6,17 @@
 
 import type { NodeClient } from '../../client/node-client.ts';
 import type { StepContext, StepOutcome } from '../../context/context.ts';
-import { asState, joinText, orWithFlag, type Remedy, withFlag } from '../../core/advice.ts';
+import { asState, orWithFlag, type Remedy, withFlag } from '../../core/advice.ts';
 import { allOrStop } from '../../core/all-ended.ts';
 import { sumOf } from '../../core/collections.ts';
 import { Interrupted, TribError } from '../../core/errors.ts';
+import { joinText, say, type Text } from '../../core/text.ts';
 import { keyProgress } from '../../events/events.ts';
 import type { MoveContext } from '../../move/context.ts';
 import { untilReplicated } from '../../move/target-waits.ts';
 import { databasesOfStep, type ImportKeys } from '../../plan/steps/import-keys.ts';
 import { keySlot } from '../../protocol/slots/key-slot.ts';
-import { formatAddress } from '../../protocol/text/addresses.ts';
+import { mention } from '../../protocol/text/addresses.ts';
 import type { DatabaseKeys } from '../../protocol/text/info.ts';
 import { serverOfPlan } from '../../survey/addresses.ts';
 import { type KeyRouter, openRouter } from '../../survey/key-router.ts';
@@ -133,7 +134,7 @@ const reasons: Readonly<Record<LeftKey['why'], { readonly text: string; readonly
   differs: {
     text: 'exist in the cluster with another value or time to live and were not imported:',
     hint: orWithFlag(
-      'Delete the wrong copies, or import again with --replace to keep the values of the source.',
+      say`Delete the wrong copies, or import again with --replace to keep the values of the source.`,
       '--replace',
     ),
   },
@@ -153,9 +154,9 @@ const reasons: Readonly<Record<LeftKey['why'], { readonly text: string; readonly
 
 function refuseLeftovers({ left }: KeysMigrated, { source }: ImportKeys): void {
   if (Object.values(left).every(({ count }) => count === 0)) return;
-  const lines: string[] = [];
+  const lines: Text[] = [];
   const hints: (string | Remedy)[] = [
-    asState(`All other keys were imported. These are unchanged on ${formatAddress(source)}.`),
+    asState(say`All other keys were imported. These are unchanged on ${mention(source)}.`),
   ];
   for (const why of ['differs', 'rejected', 'too large', 'skipped'] as const) {
     if (left[why].count === 0) continue;
@@ -173,7 +174,7 @@ function refuseNewKeys(keys: number, imported: number, { source, copy }: ImportK
   const left = copy ? keys - imported : keys;
   if (left <= 0) return;
   const count = copy ? `At least ${left} keys were not copied from` : `${left} keys remain on`;
-  throw new TribError('failed', `*** ${count} ${formatAddress(source)}, because clients still write there.`, {
+  throw new TribError('failed', say`*** ${count} ${mention(source)}, because clients still write there.`, {
     hint: 'Do not shut the source down. Stop its clients, then continue.',
   });
 }

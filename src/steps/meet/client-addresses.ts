@@ -2,11 +2,14 @@
  * Waits until nodes that have just met list each other at their addresses for clients. Servers send those only with a later
  * PING, and until then redirect clients to the address of the bus, or to the hostname "?".
  */
+
 import { ifFailed } from '../../client/command.ts';
 import { lineIn, type NodeView } from '../../cluster/model/topology.ts';
 import { joinLimits, type StepContext, stillWaiting } from '../../context/context.ts';
 import { poll } from '../../core/poll.ts';
-import { type NodeRef, nameOfRef } from '../../plan/plan.ts';
+import { say } from '../../core/text.ts';
+import type { NodeRef } from '../../plan/plan.ts';
+import { mention } from '../../protocol/text/addresses.ts';
 import { ipFamily } from '../../protocol/text/ips.ts';
 import { tryAskNodes } from '../../survey/ask-node.ts';
 import { askNetwork } from '../../survey/peer-address.ts';
@@ -38,8 +41,9 @@ export async function untilClientAddressesSpread(
     });
   const hasSpread = async (): Promise<boolean> => {
     const views = await tryAskNodes(pool, nodes);
-    const outdated = typeof views === 'string' ? undefined : views.find(isOutdated);
-    if (outdated) stillWaiting(context, `${nameOfRef(outdated)} does not know all addresses for clients yet`);
+    const outdated = Array.isArray(views) ? views.find(isOutdated) : undefined;
+    if (outdated)
+      stillWaiting(context, say`${mention(outdated)} does not know all addresses for clients yet`);
     return outdated === undefined;
   };
   await poll(hasSpread, { ...joinLimits(context), timeoutMs: Math.min(context.joinTimeoutMs, limitMs) });

@@ -2,12 +2,14 @@
  * Gives the only node of a cluster its address. A node learns that from a MEET, so without peers it gives clients an empty
  * one, which ioredis and node-redis take for localhost.
  */
+
 import { lineIn } from '../../cluster/model/topology.ts';
 import { joinLimits, type StepContext, stillWaiting } from '../../context/context.ts';
 import { poll } from '../../core/poll.ts';
+import { say } from '../../core/text.ts';
 import { warning } from '../../events/events.ts';
-import { type NodeRef, nameOfRef } from '../../plan/plan.ts';
-import { isLoopback } from '../../protocol/text/addresses.ts';
+import type { NodeRef } from '../../plan/plan.ts';
+import { isLoopback, mention } from '../../protocol/text/addresses.ts';
 import { isRoutable } from '../../protocol/text/ips.ts';
 import { listingOf, sendMeets } from '../../routines/meets.ts';
 import { askNetwork } from '../../survey/peer-address.ts';
@@ -23,14 +25,14 @@ export async function meetItself(node: NodeRef, context: StepContext): Promise<v
     const view = await poll(() => listingOf(node, context), {
       ...joinLimits(context),
       until: ({ lines }) => lines.length === 1,
-      onWait: () => stillWaiting(context, `${nameOfRef(node)} has not reached its own bus port yet`),
+      onWait: () => stillWaiting(context, say`${mention(node)} has not reached its own bus port yet`),
     });
     if (lineIn(view, node.id)?.ip) return;
   }
   if (own.hostname === '')
     context.emit(
       warning(
-        `${nameOfRef(node)} gives clients an empty address, which ioredis and node-redis on other hosts cannot use. Set cluster-announce-ip on it.`,
+        say`${mention(node)} gives clients an empty address, which ioredis and node-redis on other hosts cannot use. Set cluster-announce-ip on it.`,
       ),
     );
 }

@@ -12,10 +12,12 @@ import {
   stillWaiting,
   waitFor,
 } from '../../context/context.ts';
-import { hintText, say } from '../../core/advice.ts';
+import { hintText } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
+import { say, type Text } from '../../core/text.ts';
 import { warning } from '../../events/events.ts';
-import { type NodeRef, nameOfRef, type WaitJoined } from '../../plan/plan.ts';
+import type { NodeRef, WaitJoined } from '../../plan/plan.ts';
+import { mention } from '../../protocol/text/addresses.ts';
 import { maxExtraPairs } from '../../routines/meets.ts';
 import { tryAskNodes } from '../../survey/ask-node.ts';
 import { askFailedIds } from '../../survey/presence.ts';
@@ -39,41 +41,45 @@ interface Links extends Group {
 }
 
 export interface Linking {
-  /** A string is another reason to wait. */
-  readonly find: (elapsedMs: number) => Promise<Links | string>;
+  /** A text is another reason to wait. */
+  readonly find: (elapsedMs: number) => Promise<Links | Text>;
   /** Called at once, and then once a second. */
   readonly meet: (links: Links, isFirst: boolean) => Promise<void>;
   /** The most telling reasons come first. */
-  readonly giveUp: (reasons: readonly string[]) => Error;
+  readonly giveUp: (reasons: readonly Text[]) => Error;
+}
+
+function areLinks(found: Links | Text): found is Links {
+  return typeof found === 'object' && 'missing' in found;
 }
 
 export function untilLinked(context: StepContext, { find, meet, giveUp }: Linking): Promise<StepOutcome> {
   let nextMeetMs = 0;
   let sidecar: Sidecar | undefined;
   const hasJustStalled = watchProgress();
-  const reasonsOf = (missing: readonly MissingLink[]): string[] => {
+  const reasonsOf = (missing: readonly MissingLink[]): Text[] => {
     const telling = missing.filter(({ why }) => why !== 'unknown');
     return (telling.length > 0 ? telling : missing).map(describeLink);
   };
-  const fail = (last: readonly MissingLink[] | string) =>
-    withSuspicion(giveUp(typeof last === 'string' ? [last] : reasonsOf(last)), sidecar);
+  const fail = (last: Links | Text) =>
+    withSuspicion(giveUp(areLinks(last) ? reasonsOf(last.missing) : [last]), sidecar);
   return waitFor(context, fail, async ({ elapsedMs }) => {
     const links = await find(elapsedMs);
-    if (typeof links === 'string') return stillWaiting(context, links);
+    if (!areLinks(links)) return stillWaiting(context, links);
     const { missing } = links;
     if (missing[0] === undefined) {
       await untilClientAddressesSpread(links.nodes, context);
       return undefined;
     }
     stillWaiting(context, describeLink(missing[0]), missing.length);
-    if (elapsedMs < nextMeetMs) return missing;
+    if (elapsedMs < nextMeetMs) return links;
     if (elapsedMs >= diagnoseAfterMs) await refuseSidecar(links, context.pool);
     const isOverdue = elapsedMs >= diagnoseAfterMs && links.hasMoved !== true;
     const fault =
       isOverdue && (await findWrongSource(missing, links, context.pool).catch(ifFailed(undefined)));
     if (fault)
-      throw new TribError('timeout', `The nodes cannot connect to each other: ${fault.cause}.`, {
-        hint: `${fault.remedy}.`,
+      throw new TribError('timeout', say`The nodes cannot connect to each other: ${fault.cause}.`, {
+        hint: say`${fault.remedy}.`,
       });
     // A node that has failed is accepted again only after a while.
     if (missing.some(({ why }) => why !== 'failing') && hasJustStalled(missing.length, elapsedMs)) {
@@ -84,7 +90,7 @@ export function untilLinked(context: StepContext, { find, meet, giveUp }: Linkin
     }
     await meet(links, nextMeetMs === 0);
     nextMeetMs = elapsedMs + repeatAfterMs;
-    return missing;
+    return links;
   });
 }
 
@@ -104,7 +110,7 @@ export async function waitJoined(step: WaitJoined, context: StepContext): Promis
   await untilLinked(context, {
     async find() {
       const views = await tryAskNodes(context.pool, nodes);
-      if (typeof views !== 'string')
+      if (Array.isArray(views))
         return { nodes, views, missing: missingAmong(views, nodes).filter(({ why }) => why !== 'failing') };
       // A running cluster tells a failed member of the others when it returns.
       if (context.plan.operation === 'create') return views;
@@ -136,7 +142,7 @@ export function warnOfFailed(members: readonly NodeRef[], { emit }: StepContext)
   for (const member of members)
     emit(
       warning(
-        `${nameOfRef(member)} is unreachable. It learns of new nodes from the others when it returns, but ignores one that was removed within the last 60 s.`,
+        say`${mention(member)} is unreachable. It learns of new nodes from the others when it returns, but ignores one that was removed within the last 60 s.`,
       ),
     );
 }

@@ -3,7 +3,9 @@
 import { asFailure, ifFailed } from '../../client/command.ts';
 import { type ClusterNode, nameOfNode, nodeById } from '../../cluster/model/topology.ts';
 import { TribError } from '../../core/errors.ts';
+import { say } from '../../core/text.ts';
 import { note } from '../../events/events.ts';
+import { mention } from '../../protocol/text/addresses.ts';
 import { infoDatabases, infoNumber } from '../../protocol/text/info.ts';
 import { serverHasBug } from '../../protocol/text/server-bugs.ts';
 import type { Observer } from './observer.ts';
@@ -37,7 +39,9 @@ export async function copyInFull(
     const name = nameOfNode(replica);
     observer.ignoreInterrupts();
     observer.context.emit(
-      note(`${name} gets a full copy, because this release can mix up databases after a restart.`),
+      note(
+        say`${mention(name)} gets a full copy, because this release can mix up databases after a restart.`,
+      ),
     );
     // Both are in one request, so that the node does not stay without a master if trib dies.
     const commands = [
@@ -51,17 +55,22 @@ export async function copyInFull(
     if (failure !== undefined)
       throw new TribError(
         'unsafe',
-        `${name} may have writes in the wrong database, and needs a full copy. ${failure.message}`,
+        say`${mention(name)} may have writes in the wrong database, and needs a full copy. ${failure.text}`,
         {
           reason: 'data-at-risk',
           node: name,
           hint: 'It was not promoted, and no further node was restarted. Allow CLUSTER REPLICATE.',
         },
       );
-    await observer.until((topology) => {
-      const now = nodeById(topology, id);
-      return now?.masterId === masterId ? observer.whyBehind(now) : `${name} does not follow its master yet`;
-    }, `${name} has not finished its full copy`);
+    await observer.until(
+      (topology) => {
+        const now = nodeById(topology, id);
+        return now?.masterId === masterId
+          ? observer.whyBehind(now)
+          : say`${mention(name)} does not follow its master yet`;
+      },
+      say`${mention(name)} has not finished its full copy`,
+    );
   }
   restarts.copied.add(view.runId ?? id);
 }

@@ -2,11 +2,13 @@
 
 import { lastingKeys, needsPassword } from '../../cluster/checks/restart-risks.ts';
 import { seedsOf } from '../../cluster/remedies/remedy.ts';
-import { advice, orWithFlag, say } from '../../core/advice.ts';
+import { advice, orWithFlag } from '../../core/advice.ts';
 import { counted } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
+import { say } from '../../core/text.ts';
 import { warningIfAccepted } from '../../events/events.ts';
 import type { Restart } from '../../plan/steps/restart.ts';
+import { mention } from '../../protocol/text/addresses.ts';
 import { type InfoFields, infoKeyCount, infoNumber, infoVolatileKeys } from '../../protocol/text/info.ts';
 import { askInfo, askWrites, type Counters, countersOf, mayHaveSetExpiry } from '../../survey/removals.ts';
 import type { Observer } from './observer.ts';
@@ -32,11 +34,15 @@ export function refuseOpenNode({ hadPassword }: Restart, observer: Observer, isE
   const { node, name, topology } = observer;
   if (!hadPassword || needsPassword(node) !== false) return;
   if (isEarlier && !topology.nodes.some(needsPassword)) return;
-  throw new TribError('failed', `${name} has returned without its password, so anybody can use it now.`, {
-    reason: 'data-at-risk',
-    node: name,
-    hint: say`No further node was restarted. This reads the password from the terminal or a pipe, and saves it on all nodes: ${advice`trib config set ${seedsOf(topology)} requirepass --rewrite --yes`}`,
-  });
+  throw new TribError(
+    'failed',
+    say`${mention(name)} has returned without its password, so anybody can use it now.`,
+    {
+      reason: 'data-at-risk',
+      node: name,
+      hint: say`No further node was restarted. This reads the password from the terminal or a pipe, and saves it on all nodes: ${advice`trib config set ${seedsOf(topology)} requirepass --rewrite --yes`}`,
+    },
+  );
 }
 
 /**
@@ -86,12 +92,12 @@ export async function refuseLoss(
   const had = farewell === undefined ? keysBefore : lastingIn(farewell.info);
   const has = info === undefined ? lastingKeys(node) : lastingIn(info);
   let isLost = has < had && has <= had / 2;
-  let message = `${name} had ${counted(had, 'key')} without a time to live before its restart, and has ${has} now.`;
+  let message = say`${mention(name)} had ${counted(had, 'key')} without a time to live before its restart, and has ${has} now.`;
   if (farewell !== undefined && info !== undefined && !isLost) {
     isLost = had - has > farewell.excused && !(await mayHaveRemoved({}, undefined, info, observer));
     if (!isLost && lacksExpiringKeys(farewell.info, info)) {
       isLost = true;
-      message = `${name} had ${counted(infoKeyCount(farewell.info), 'key')} before its restart, and has loaded only ${loadedIn(info)}.`;
+      message = say`${mention(name)} had ${counted(infoKeyCount(farewell.info), 'key')} before its restart, and has loaded only ${loadedIn(info)}.`;
     }
   }
   if (!isLost) return;

@@ -14,15 +14,16 @@ import {
 } from '../../cluster/model/topology.ts';
 import { type StepContext, type StepOutcome, uninterruptible } from '../../context/context.ts';
 import { defaultRestartTimeoutMs } from '../../context/restart-options.ts';
-import { type AdvisedCommand, advice, say, sentences, type Text } from '../../core/advice.ts';
+import { advice } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
 import { type Attempt, defaultPauseMs } from '../../core/poll.ts';
 import { withoutFullStop } from '../../core/sentence.ts';
+import { type AdvisedCommand, say, sentences, type Text } from '../../core/text.ts';
 import { DataWait, type Limit, limitOf } from '../../data-wait/wait.ts';
 import { workersIn } from '../../data-wait/workers.ts';
 import { warning } from '../../events/events.ts';
 import type { NodeRef } from '../../plan/plan.ts';
-import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
+import { type Address, formatAddress, mention } from '../../protocol/text/addresses.ts';
 import { allowanceIn } from '../../protocol/text/data-work.ts';
 import { survey } from '../../survey/survey.ts';
 
@@ -30,7 +31,7 @@ import { survey } from '../../survey/survey.ts';
 const pausePerNodeMs = 5;
 
 /** Returns the reason to keep waiting, without a full stop. */
-type Condition = (topology: Topology, elapsedMs: number) => string | undefined;
+type Condition = (topology: Topology, elapsedMs: number) => Text | undefined;
 
 export class Observer {
   #context: StepContext;
@@ -64,7 +65,7 @@ export class Observer {
   /** The node in the latest survey. Throws a TribError if it is no member. */
   get node(): ClusterNode {
     const node = nodeById(this.topology, this.#id);
-    if (node === undefined) throw new TribError('failed', `${this.name} has left the cluster.`);
+    if (node === undefined) throw new TribError('failed', say`${mention(this.name)} has left the cluster.`);
     return node;
   }
 
@@ -99,14 +100,14 @@ export class Observer {
   }
 
   /** Surveys until the condition holds. Throws a TribError ("timeout") that begins with `failure`, or Interrupted. */
-  async until(condition: Condition, failure: string, hint = ''): Promise<void> {
+  async until(condition: Condition, failure: Text, hint = ''): Promise<void> {
     const wait = this.beginWait();
-    const whyNot = async ({ elapsedMs }: Attempt): Promise<string | undefined> => {
+    const whyNot = async ({ elapsedMs }: Attempt): Promise<Text | undefined> => {
       const reason = (await this.#survey()) ?? condition(this.topology, elapsedMs);
       return reason && wait.show(reason);
     };
-    const giveUp = (reason: string) =>
-      new TribError('timeout', `${failure}: ${reason}.`, {
+    const giveUp = (reason: Text) =>
+      new TribError('timeout', say`${failure}: ${reason}.`, {
         hint: sentences(hint, say`See ${this.checkCommand}. To wait longer, raise --restart-timeout.`),
       });
     await wait.until(
@@ -117,7 +118,7 @@ export class Observer {
   }
 
   /** Undefined for a master, and for a replica that has caught up. */
-  whyBehind(replica: ClusterNode): string | undefined {
+  whyBehind(replica: ClusterNode): Text | undefined {
     const { view, masterId } = replica;
     if (masterId === undefined) return undefined;
     const pair = `${view?.runId} ${masterId}`;
@@ -125,11 +126,11 @@ export class Observer {
     else if (this.#goals.get(pair) === undefined)
       this.#goals.set(pair, nodeById(this.topology, masterId)?.view?.replication.offset);
     const reason = whyBehind(view, masterId, this.#goals.get(pair));
-    return reason && `${nameOfNode(replica)} is not in sync: ${reason}`;
+    return reason && say`${mention(replica)} is not in sync: ${reason}`;
   }
 
   /** Returns the reason if the cluster cannot be surveyed. */
-  async #survey(): Promise<string | undefined> {
+  async #survey(): Promise<Text | undefined> {
     const known = this.topology;
     // The first seed comes late, since it may be the name of a service that leads to any node.
     const others = known.nodes.filter((node) => node.id !== this.#id && hasAddress(node)).reverse();
@@ -137,13 +138,13 @@ export class Observer {
     try {
       const found = await survey(this.pool, seeds, { settings: true, migrations: true, reportDenied: true });
       if (found.nodes.every(({ id }) => nodeById(known, id) === undefined))
-        return `${formatAddress(found.seed)} is not a node of this cluster any more`;
+        return say`${mention(found.seed)} is not a node of this cluster any more`;
       this.#context.restarts.topology = found;
       const node = nodeById(found, this.#id);
       if (node?.view !== undefined) this.#address = node.address;
       return undefined;
     } catch (error) {
-      return withoutFullStop(asFailure(error).message);
+      return withoutFullStop(asFailure(error).text);
     }
   }
 }
@@ -158,7 +159,9 @@ export async function observing(
   try {
     if (nodeById(observer.topology, node.id) !== undefined) return await work(observer);
     observer.context.options.pendingRestarts?.remove(node.id);
-    observer.warn(`${observer.name} (${node.id.slice(0, 8)}) has left the cluster, so its step is skipped.`);
+    observer.warn(
+      say`${mention(observer.name)} (${node.id.slice(0, 8)}) has left the cluster, so its step is skipped.`,
+    );
     return 'already';
   } finally {
     observer.pool.close();

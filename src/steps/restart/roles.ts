@@ -2,20 +2,15 @@
 
 import { asFailure } from '../../client/command.ts';
 import { whyUnsteady } from '../../cluster/checks/restart-risks.ts';
-import {
-  type ClusterNode,
-  nameOfId,
-  nameOfNode,
-  nodeById,
-  replicasOf,
-} from '../../cluster/model/topology.ts';
+import { type ClusterNode, nameOfId, nodeById, replicasOf } from '../../cluster/model/topology.ts';
 import { isElectable } from '../../cluster/placement/master-spread.ts';
 import type { StepContext, StepOutcome } from '../../context/context.ts';
-import { say } from '../../core/advice.ts';
 import { Interrupted, TribError } from '../../core/errors.ts';
+import { say, type Text } from '../../core/text.ts';
 import { refTo } from '../../plan/plan.ts';
 import type { Failover } from '../../plan/steps/failover.ts';
 import type { FailBack } from '../../plan/steps/restart.ts';
+import { mention } from '../../protocol/text/addresses.ts';
 import { serverHas } from '../../protocol/text/server-replies.ts';
 import { failover } from '../failover/run.ts';
 import { copyInFull } from './full-copy.ts';
@@ -28,11 +23,11 @@ import { type Observer, observing } from './observer.ts';
 const minUptimeSeconds = 3;
 
 /** Why a replica should not take over yet. */
-export function whyUnfit(replica: ClusterNode, observer: Observer): string | undefined {
+export function whyUnfit(replica: ClusterNode, observer: Observer): Text | undefined {
   const { uptimeSeconds = minUptimeSeconds } = replica.view ?? {};
   const isYoung =
     uptimeSeconds < minUptimeSeconds && !(replica.view && serverHas(replica.view, 'serves-at-once'));
-  return observer.whyBehind(replica) ?? (isYoung ? `${nameOfNode(replica)} has just started` : undefined);
+  return observer.whyBehind(replica) ?? (isYoung ? say`${mention(replica)} has just started` : undefined);
 }
 
 /** Promotes one of the replicas that are fit, if possible one that the operator has not barred from elections. */
@@ -47,7 +42,7 @@ export function failBack(step: FailBack, context: StepContext): Promise<StepOutc
   return observing(step.node, context, async (observer) => {
     await observer.until(
       (topology) => whyUnsteady(topology) ?? whyUnfit(observer.node, observer),
-      `${observer.name} cannot become a master again`,
+      say`${mention(observer.name)} cannot become a master again`,
     );
     const master = nodeById(observer.topology, observer.node.masterId ?? '');
     const isInShard =
@@ -59,7 +54,7 @@ export function failBack(step: FailBack, context: StepContext): Promise<StepOutc
       await promote(observer.node, master, observer);
       await observer.until(
         (topology) => whyUnsteady(topology),
-        `${observer.name} was promoted, but the cluster has not settled`,
+        say`${mention(observer.name)} was promoted, but the cluster has not settled`,
       );
     }
     warnAboutStrays(step, observer);
@@ -87,7 +82,7 @@ function warnAboutStrays({ node, replicas }: FailBack, observer: Observer): void
     const masterId = nodeById(topology, id)?.masterId;
     if (masterId === undefined || masterId === node.id) continue;
     observer.warn(
-      `${nameOfId(topology, id)} has become a replica of ${nameOfId(topology, masterId)} meanwhile, and stays there.`,
+      say`${mention(nameOfId(topology, id))} has become a replica of ${mention(nameOfId(topology, masterId))} meanwhile, and stays there.`,
     );
   }
 }

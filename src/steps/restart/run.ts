@@ -22,12 +22,14 @@ import {
   type Topology,
 } from '../../cluster/model/topology.ts';
 import { type StepContext, type StepOutcome, stillWaiting } from '../../context/context.ts';
-import { advice, joinText, orWithFlag, say } from '../../core/advice.ts';
+import { advice, orWithFlag } from '../../core/advice.ts';
 import { counted } from '../../core/counted.ts';
 import { formatDuration } from '../../core/duration.ts';
 import { Interrupted, TribError, textOfError } from '../../core/errors.ts';
+import { joinText, say, type Text } from '../../core/text.ts';
 import { note } from '../../events/events.ts';
 import { type Restart, restartedNode } from '../../plan/steps/restart.ts';
+import { mention } from '../../protocol/text/addresses.ts';
 import { nameOfServer } from '../../protocol/text/server-replies.ts';
 import { askInfo } from '../../survey/removals.ts';
 import { copyInFull, fullCopiesFor } from './full-copy.ts';
@@ -61,7 +63,7 @@ export function restart(step: Restart, context: StepContext): Promise<StepOutcom
       refuseOtherRestarts(before, observer);
       throw new TribError(
         'failed',
-        `The command succeeded, but ${observer.name} was not restarted: it has the same run ID.`,
+        say`The command succeeded, but ${mention(observer.name)} was not restarted: it has the same run ID.`,
         {
           hint: orWithFlag(
             'The command must restart the node that TRIB_NODE_HOST and TRIB_NODE_PORT name. If it only orders a restart that begins later, raise --join-timeout.',
@@ -74,10 +76,13 @@ export function restart(step: Restart, context: StepContext): Promise<StepOutcom
     await copyInFull(observer.node, observer, copies);
     await refuseOtherSetup(setup, observer);
     noteOtherSettings(node, observer);
-    await observer.until((topology) => {
-      refuseOtherRestarts(before, observer);
-      return whyUnsteady(topology);
-    }, `${observer.name} is back, but the cluster has not settled`);
+    await observer.until(
+      (topology) => {
+        refuseOtherRestarts(before, observer);
+        return whyUnsteady(topology);
+      },
+      say`${mention(observer.name)} is back, but the cluster has not settled`,
+    );
     return 'done';
   });
 }
@@ -89,7 +94,7 @@ async function untilEarlierOrdersEnd(step: Restart, observer: Observer): Promise
     for (const node of nodes) {
       const pid = pendingRestarts?.find(node.id)?.pid;
       if (pid !== undefined)
-        return `the command of an earlier run for ${nameOfNode(node)} still runs as process ${pid}`;
+        return say`the command of an earlier run for ${mention(node)} still runs as process ${pid}`;
     }
     return undefined;
   }, 'The restart cannot continue');
@@ -103,7 +108,7 @@ async function prepare(step: Restart, observer: Observer): Promise<boolean> {
   for (let handOvers = 0; ; handOvers++) {
     await observer.until(
       () => (isRestarted() ? undefined : whyNotNow(observer)),
-      `${observer.name} cannot be restarted safely`,
+      say`${mention(observer.name)} cannot be restarted safely`,
     );
     if (isRestarted()) return false;
     const { node, topology } = observer;
@@ -119,7 +124,7 @@ async function prepare(step: Restart, observer: Observer): Promise<boolean> {
     if (handOvers === maxHandOvers)
       throw new TribError(
         'unsafe',
-        `${observer.name} is a master again after ${handOvers} failovers, so it was not restarted.`,
+        say`${mention(observer.name)} is a master again after ${handOvers} failovers, so it was not restarted.`,
         {
           hint: say`See ${observer.checkCommand}.`,
         },
@@ -128,7 +133,7 @@ async function prepare(step: Restart, observer: Observer): Promise<boolean> {
   }
 }
 
-function whyNotNow(observer: Observer): string | undefined {
+function whyNotNow(observer: Observer): Text | undefined {
   const { node, topology } = observer;
   const successors = node.slotCount === 0 ? [] : replicasOf(topology, node.id);
   const reasons = successors.map((replica) => whyUnfit(replica, observer));
@@ -139,7 +144,7 @@ async function order({ runId }: Restart, observer: Observer): Promise<void> {
   const { node, name, limit, context } = observer;
   if (context.signal.aborted) throw new Interrupted();
   observer.ignoreInterrupts();
-  stillWaiting(context, `the command for ${name} runs`);
+  stillWaiting(context, say`the command for ${mention(name)} runs`);
   const timeout = new AbortController();
   const overdue = new Error();
   try {
@@ -150,18 +155,18 @@ async function order({ runId }: Restart, observer: Observer): Promise<void> {
     );
     await observer.beginWait().during(Promise.resolve(running), () => overdue);
   } catch (cause) {
-    const hint = say`If ${name} is down now, start it; see ${observer.checkCommand}.`;
+    const hint = say`If ${mention(name)} is down now, start it; see ${observer.checkCommand}.`;
     if (cause === overdue) timeout.abort();
     if (timeout.signal.aborted)
       throw new TribError(
         'timeout',
-        `The command for ${name} did not end within ${formatDuration(limit.timeoutMs)}.`,
+        say`The command for ${mention(name)} did not end within ${formatDuration(limit.timeoutMs)}.`,
         {
           hint: orWithFlag(say`${hint} To wait longer, raise --restart-timeout.`, '--restart-timeout'),
         },
       );
     observer.context.options.pendingRestarts?.remove(node.id);
-    throw new TribError('failed', say`The command for ${name} failed: ${textOfError(cause)}`, {
+    throw new TribError('failed', say`The command for ${mention(name)} failed: ${textOfError(cause)}`, {
       hint,
       cause,
     });
@@ -176,9 +181,9 @@ async function untilRestarted(step: Restart, observer: Observer): Promise<boolea
       const { node, name } = observer;
       if (restartedNode(step, topology) !== undefined) return undefined;
       if (node.view !== undefined)
-        return elapsedMs < stopTimeoutMs ? `${name} has not stopped yet` : undefined;
+        return elapsedMs < stopTimeoutMs ? say`${mention(name)} has not stopped yet` : undefined;
       refuseNewIdentity(observer);
-      return `${name} ${describeState(topology, node)}`;
+      return say`${mention(name)} ${describeState(topology, node)}`;
     },
     'A node has not returned',
     'No further node was restarted. Read its log, and start it.',
@@ -190,7 +195,7 @@ function refuseNewIdentity({ topology, name, node }: Observer): void {
   if (!topology.outsiders?.some((other) => nameOfNode(other) === name && isAlone(other))) return;
   throw new TribError(
     'failed',
-    `${name} has returned with another node ID than ${node.id.slice(0, 8)}: it has lost its nodes.conf.`,
+    say`${mention(name)} has returned with another node ID than ${node.id.slice(0, 8)}: it has lost its nodes.conf.`,
     {
       hint: say`No further node was restarted. Keep cluster-config-file across restarts. To bring the node back, see ${advice`trib check ${nameOfNode({ address: topology.seed })},${name}`}.`,
     },
@@ -210,7 +215,7 @@ async function untilReady(step: Restart, before: Before, observer: Observer): Pr
     (topology) => {
       const { node, name } = observer;
       refuseOpenNode(step, observer, before.isEarlier);
-      return isUp(node) ? observer.whyBehind(node) : `${name} ${describeState(topology, node)}`;
+      return isUp(node) ? observer.whyBehind(node) : say`${mention(name)} ${describeState(topology, node)}`;
     },
     'A node was restarted, but is not ready',
     'No further node was restarted. Read its log: a replica needs masterauth, and a version that reads the data of its master.',
@@ -236,7 +241,7 @@ function noteOtherSettings(before: ClusterNode, { node, name, context }: Observe
     const [old, present] = [before, node].map(({ view }) => view?.settings?.get(setting));
     return old && present && old !== present ? `${setting} ${present} instead of ${old}` : [];
   });
-  if (changes.length > 0) context.emit(note(`${name} has started with ${changes.join('; ')}.`));
+  if (changes.length > 0) context.emit(note(say`${mention(name)} has started with ${changes.join('; ')}.`));
 }
 
 /** A command that restarts every server of a host would also hit masters that have not handed over. */
@@ -254,11 +259,11 @@ function refuseOtherRestarts(before: Topology, observer: Observer): void {
     .filter(({ slotCount }) => slotCount > 0)
     .map(
       (node) =>
-        `Master ${nameOfNode(node)} had ${counted(formerOf(node)?.keyCount ?? 0, 'key')}, and has ${node.view?.keyCount} now.`,
+        say`Master ${mention(node)} had ${counted(formerOf(node)?.keyCount ?? 0, 'key')}, and has ${node.view?.keyCount ?? 0} now.`,
     );
   throw new TribError(
     'failed',
-    joinText([`${namesOf(others)} restarted during the turn of ${observer.name}.`, ...counts]),
+    joinText([say`${namesOf(others)} restarted during the turn of ${mention(observer.name)}.`, ...counts]),
     {
       hint: say`The command must restart only the node that TRIB_NODE_HOST and TRIB_NODE_PORT name. See ${observer.checkCommand}.`,
     },

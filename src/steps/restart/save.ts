@@ -3,8 +3,10 @@
 import { ReplyError } from '../../client/command.ts';
 import { orWithFlag, withFlag } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
+import { say, type Text } from '../../core/text.ts';
 import { DataWait } from '../../data-wait/wait.ts';
 import { warningIfAccepted } from '../../events/events.ts';
+import { mention } from '../../protocol/text/addresses.ts';
 import { savingWork } from '../../protocol/text/data-work.ts';
 import type { InfoFields } from '../../protocol/text/info.ts';
 import { hasOtherChild } from '../../protocol/text/server-replies.ts';
@@ -14,8 +16,8 @@ import type { Observer } from './observer.ts';
 export async function save(observer: Observer): Promise<void> {
   const { context, name, node, limit } = observer;
   const client = context.pool.at(node);
-  const giveUp = (reason: string) =>
-    new TribError('timeout', `${reason}.`, {
+  const giveUp = (reason: Text) =>
+    new TribError('timeout', say`${reason}.`, {
       hint: withFlag('To wait longer, raise --restart-timeout.', '--restart-timeout'),
     });
   const untilIdle = async (): Promise<InfoFields> => {
@@ -23,7 +25,7 @@ export async function save(observer: Observer): Promise<void> {
     let info: InfoFields = new Map();
     await wait.until(giveUp, async () => {
       info = await client.info('persistence');
-      return savingWork(info) && wait.show(`${name} is still saving its data`);
+      return savingWork(info) && wait.show(say`${mention(name)} is still saving its data`);
     });
     return info;
   };
@@ -37,12 +39,16 @@ export async function save(observer: Observer): Promise<void> {
   const fault = info.get('rdb_last_bgsave_status') === 'err' ? 'cannot save its data' : refusal;
   if (fault === undefined) return;
   const remedy = fault === refusal ? 'Allow BGSAVE there' : 'See its log and its disk';
-  const error = new TribError('unsafe', `${name} ${fault}, so a restart can lose its latest keys.`, {
-    reason: 'data-at-risk',
-    hint: orWithFlag(
-      `It was not restarted. ${remedy}. To restart it anyway, add --allow-data-loss.`,
-      '--allow-data-loss',
-    ),
-  });
+  const error = new TribError(
+    'unsafe',
+    say`${mention(name)} ${fault}, so a restart can lose its latest keys.`,
+    {
+      reason: 'data-at-risk',
+      hint: orWithFlag(
+        `It was not restarted. ${remedy}. To restart it anyway, add --allow-data-loss.`,
+        '--allow-data-loss',
+      ),
+    },
+  );
   context.emit(warningIfAccepted(context.options.allowDataLoss, error));
 }

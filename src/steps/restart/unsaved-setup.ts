@@ -5,10 +5,12 @@ import { persistenceOf } from '../../cluster/checks/restart-risks.ts';
 import { type ClusterNode, nameOfNode, nodeById } from '../../cluster/model/topology.ts';
 import { seedsOf } from '../../cluster/remedies/remedy.ts';
 import { compareUsers, parseUsers, type Users } from '../../cluster/settings/acl-users.ts';
-import { advice, asAlternative, asState, say, type Text } from '../../core/advice.ts';
+import { advice, asAlternative, asState } from '../../core/advice.ts';
 import { listOf } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
+import { say, type Text } from '../../core/text.ts';
 import type { Restart } from '../../plan/steps/restart.ts';
+import { mention } from '../../protocol/text/addresses.ts';
 import { nameOfServer } from '../../protocol/text/server-replies.ts';
 import type { Observer } from './observer.ts';
 
@@ -62,17 +64,21 @@ export async function refuseOtherSetup(before: NodeSetup, observer: Observer): P
       remedy: say`To turn that on again, and save it on all nodes: ${advice`trib config set ${seeds} ${lacking.setting} --rewrite --yes`}`,
     });
   if (faults.length === 0) return;
-  throw new TribError('failed', `${name} has returned ${faults.map(({ text }) => text).join(', and ')}.`, {
-    reason: 'data-at-risk',
-    node: name,
-    hint: [
-      asState('No further node was restarted.'),
-      ...faults.map(({ remedy }) => remedy),
-      asAlternative(
-        'If you have changed its files on purpose, just resume: that accepts this difference on all nodes.',
-      ),
-    ],
-  });
+  throw new TribError(
+    'failed',
+    say`${mention(name)} has returned ${faults.map(({ text }) => text).join(', and ')}.`,
+    {
+      reason: 'data-at-risk',
+      node: name,
+      hint: [
+        asState('No further node was restarted.'),
+        ...faults.map(({ remedy }) => remedy),
+        asAlternative(
+          'If you have changed its files on purpose, just resume: that accepts this difference on all nodes.',
+        ),
+      ],
+    },
+  );
 }
 
 /** The former users can only be copied from a node that still has them. */

@@ -4,8 +4,9 @@ import { readItems, refuseChanged } from '../../backup/validate.ts';
 import type { StepContext, StepOutcome } from '../../context/context.ts';
 import { withFlag } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
+import { say } from '../../core/text.ts';
 import { type LoadFunctions, librariesIn } from '../../plan/steps/restore-files.ts';
-import { formatAddress } from '../../protocol/text/addresses.ts';
+import { mention } from '../../protocol/text/addresses.ts';
 import { librariesOf } from '../../survey/libraries.ts';
 
 /** Throws a TribError ("unsafe") before anything is loaded if a master has another library of the same name. */
@@ -28,10 +29,10 @@ export async function loadFunctions(
         if (other !== undefined && other !== code && !context.moveOptions.replace) {
           throw new TribError(
             'unsafe',
-            `${formatAddress(client.address)} has a function library ${name} that differs from the backup.`,
+            say`${mention(client.address)} has a function library ${name} that differs from the backup.`,
             {
               hint: withFlag(
-                'To use the library of the backup, add --replace. To skip functions, add --no-functions.',
+                say`To use the library of the backup, add --replace. To skip functions, add --no-functions.`,
                 '--replace',
                 '--no-functions',
               ),

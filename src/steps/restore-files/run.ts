@@ -6,10 +6,11 @@
 import { describedFile } from '../../backup/list-files.ts';
 import { readKeysOf, refuseChanged } from '../../backup/validate.ts';
 import type { StepContext, StepOutcome } from '../../context/context.ts';
-import { asState, joinText, orWithFlag, type Remedy, say } from '../../core/advice.ts';
+import { asState, orWithFlag, type Remedy } from '../../core/advice.ts';
 import { allEnded } from '../../core/all-ended.ts';
 import { sumOf } from '../../core/collections.ts';
 import { Interrupted, type TribError, wholeHint } from '../../core/errors.ts';
+import { joinText, say } from '../../core/text.ts';
 import { unavoidable } from '../../core/unavoidable.ts';
 import { keyProgress, warning } from '../../events/events.ts';
 import { isSetAside } from '../../move/journal/folder.ts';
@@ -176,7 +177,7 @@ function notRestored(differing: LeftKeys, uncompared: LeftKeys, rejected: LeftKe
   if (hasExisting)
     hints.push(
       orWithFlag(
-        'To overwrite these too, restore again with --replace. That discards what clients have written to them since.',
+        say`To overwrite these too, restore again with --replace. That discards what clients have written to them since.`,
         '--replace',
       ),
     );

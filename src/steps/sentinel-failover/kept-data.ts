@@ -2,13 +2,15 @@
 
 import { asFailure } from '../../client/command.ts';
 import type { Context } from '../../context/context.ts';
-import { advice, say } from '../../core/advice.ts';
+import { advice } from '../../core/advice.ts';
 import { counted } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
+import { say } from '../../core/text.ts';
 import { warning } from '../../events/events.ts';
 import type { KeptCopy } from '../../plan/steps/sentinel-failover.ts';
+import { mention } from '../../protocol/text/addresses.ts';
 import { endangeredReplicas, keysOf } from '../../sentinel/copies.ts';
-import { nameOf, type Server, type WatchedMaster } from '../../sentinel/group.ts';
+import type { Server, WatchedMaster } from '../../sentinel/group.ts';
 import { askServer } from '../../survey/sentinels.ts';
 
 const lookForFiles = 'Look for the keys in the files of the servers, and in backups.';
@@ -41,7 +43,7 @@ export class KeptData {
       const failure = await detaching.then(() => undefined, asFailure);
       if (failure === undefined) this.#detached.push(replica);
       else
-        emit(warning(say`trib could not stop ${nameOf(replica)} from copying its master: ${failure.text}`));
+        emit(warning(say`trib could not stop ${mention(replica)} from copying its master: ${failure.text}`));
     }
     await this.refuseOverwritten();
   }
@@ -53,7 +55,7 @@ export class KeptData {
       if (replicationId === copy.replicationId && !loading) continue;
       throw new TribError(
         'failed',
-        `${nameOf(replica)} has copied its master in the meantime: it had ${counted(copy.keyCount, 'key')}, and has ${keyCount} now.`,
+        say`${mention(replica)} has copied its master in the meantime: it had ${counted(copy.keyCount, 'key')}, and has ${keyCount} now.`,
         { hint: `Nothing was promoted. ${lookForFiles}` },
       );
     }
@@ -70,7 +72,7 @@ export class KeptData {
     if (former !== undefined && histories.includes(former)) return;
     throw new TribError(
       'failed',
-      `${nameOf(successor)} was promoted, but its data was replaced before that: it had ${counted(keysOf(before), 'key')}, and has ${keysOf(successor)} now.`,
+      say`${mention(successor)} was promoted, but its data was replaced before that: it had ${counted(keysOf(before), 'key')}, and has ${keysOf(successor)} now.`,
       { reason: 'keys-lost', hint: lookForFiles },
     );
   }
@@ -79,7 +81,7 @@ export class KeptData {
   warnOfDetached(): void {
     for (const replica of this.#detached) {
       const { host, port } = replica.address;
-      const message = say`trib has detached ${nameOf(replica)} from its master. Unless it is promoted, the Sentinels attach it again after their failover-timeout, which overwrites its keys. Save them now, and copy the RDB file: ${advice`redis-cli -h ${host} -p ${port} save`}`;
+      const message = say`trib has detached ${mention(replica)} from its master. Unless it is promoted, the Sentinels attach it again after their failover-timeout, which overwrites its keys. Save them now, and copy the RDB file: ${advice`redis-cli -h ${host} -p ${port} save`}`;
       this.#context.emit(warning(message));
     }
   }

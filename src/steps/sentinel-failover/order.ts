@@ -5,12 +5,13 @@ import { isRefused } from '../../client/dial.ts';
 import type { Peer } from '../../client/peer.ts';
 import { OtherServer } from '../../client/proof.ts';
 import { type StepContext, stillWaiting } from '../../context/context.ts';
-import { advice, say } from '../../core/advice.ts';
+import { advice } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
 import { poll } from '../../core/poll.ts';
 import { withoutFullStop } from '../../core/sentence.ts';
+import { say } from '../../core/text.ts';
 import { warning } from '../../events/events.ts';
-import { sameAddress } from '../../protocol/text/addresses.ts';
+import { mention, sameAddress } from '../../protocol/text/addresses.ts';
 import { instanceAddress, instanceFlags, parseInstances } from '../../protocol/text/sentinel.ts';
 import { hasNoGoodReplica } from '../../protocol/text/server-replies.ts';
 import { nameOf, type Server, type WatchedMaster } from '../../sentinel/group.ts';
@@ -57,7 +58,10 @@ export class FailoverOrder {
       until: (reply) => reply === undefined || !hasNoGoodReplica(reply),
     });
     if (refusal !== undefined)
-      throw new TribError('unsafe', `${nameOf(this.#sentinels.leader)} refused the failover: ${refusal}`);
+      throw new TribError(
+        'unsafe',
+        say`${mention(nameOf(this.#sentinels.leader))} refused the failover: ${refusal}`,
+      );
   }
 
   /** Returns the reply of a Sentinel that refuses. */
@@ -103,7 +107,7 @@ export class FailoverOrder {
       onWait: (_, { elapsedMs }) => {
         const state = last.activity === 'silent' ? 'does not answer' : 'has not promoted a replica yet';
         if (elapsedMs > orderReplyMs)
-          stillWaiting(this.#context, `the failover is under way, and ${nameOf(leader)} ${state}`);
+          stillWaiting(this.#context, say`the failover is under way, and ${mention(leader)} ${state}`);
       },
     }).finally(() => this.#restoreTimeout());
   }
@@ -115,12 +119,16 @@ export class FailoverOrder {
     const [leader, master] = [nameOf(this.#sentinels.leader), nameOf(this.#watched.master)];
     const [other = this.#sentinels.leader] = this.#sentinels.others;
     if (activity === 'gone')
-      throw new TribError('failed', `${leader} has ended during the failover, and trib saw no promotion.`, {
-        hint: say`See which server is the master: ${advice`trib check ${nameOf(other)}`}`,
-      });
+      throw new TribError(
+        'failed',
+        say`${mention(leader)} has ended during the failover, and trib saw no promotion.`,
+        {
+          hint: say`See which server is the master: ${advice`trib check ${nameOf(other)}`}`,
+        },
+      );
     const reason = this.#timeoutBefore === undefined ? '' : ', because the replica did not react in time';
-    throw new TribError('failed', `${leader} has given up the failover${reason}.`, {
-      hint: say`${master} is still the master. See the log of the Sentinel, and ${advice`trib check ${leader}`}`,
+    throw new TribError('failed', say`${mention(leader)} has given up the failover${reason}.`, {
+      hint: say`${mention(master)} is still the master. See the log of the Sentinel, and ${advice`trib check ${leader}`}`,
     });
   }
 
@@ -181,7 +189,7 @@ export class FailoverOrder {
     if (error === undefined) return;
     const { leader } = this.#sentinels;
     const { host, port } = leader.address;
-    const message = say`failover-timeout of ${nameOf(leader)} was not restored: ${withoutFullStop(error.message)}. To restore it, run: ${advice`redis-cli -h ${host} -p ${port} sentinel set ${this.#watched.name} failover-timeout ${this.#timeoutBefore}`}`;
+    const message = say`failover-timeout of ${mention(leader)} was not restored: ${withoutFullStop(error.text)}. To restore it, run: ${advice`redis-cli -h ${host} -p ${port} sentinel set ${this.#watched.name} failover-timeout ${this.#timeoutBefore}`}`;
     this.#context.emit(warning(message));
   }
 

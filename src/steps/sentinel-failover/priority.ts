@@ -2,10 +2,11 @@
 
 import type { Peer } from '../../client/peer.ts';
 import { type StepContext, stillWaiting } from '../../context/context.ts';
-import { advice, say } from '../../core/advice.ts';
+import { advice } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
 import { poll } from '../../core/poll.ts';
-import { formatAddress } from '../../protocol/text/addresses.ts';
+import { say } from '../../core/text.ts';
+import { formatAddress, mention } from '../../protocol/text/addresses.ts';
 import { instanceAddress, instanceNumber, parseInstances } from '../../protocol/text/sentinel.ts';
 import { nameOf, type Server } from '../../sentinel/group.ts';
 import { prioritiesFor, priorityOf } from '../../sentinel/promotion.ts';
@@ -41,7 +42,7 @@ export async function prefer(
     changed.push(server);
     await setDirective(server, priorityName, String(priority), context);
   }
-  const example = `the Sentinels read the new priority of ${nameOf(chosen)} within ten seconds`;
+  const example = say`the Sentinels read the new priority of ${mention(chosen)} within ten seconds`;
   stillWaiting(context, example);
   const readAtMs = clock.monotonicMs() + (unannounced.some((one) => changes.has(one)) ? unseenMs : 0);
   const isPreferred = async (): Promise<boolean> => {
@@ -57,7 +58,7 @@ export async function prefer(
     if (own === undefined)
       throw new TribError(
         'failed',
-        `The Sentinels no longer list ${nameOf(chosen)} as a replica: they may have promoted it themselves.`,
+        say`The Sentinels no longer list ${mention(chosen)} as a replica: they may have promoted it themselves.`,
         {
           hint: say`See ${advice`trib check ${nameOf(sentinel)}`}`,
         },
@@ -67,7 +68,7 @@ export async function prefer(
   };
   if (await poll(isPreferred, { clock, signal, timeoutMs: priorityTimeoutMs, pauseMs: 100 })) return true;
   if (signal.aborted) return false;
-  throw new TribError('timeout', `${nameOf(sentinel)} did not read the priority of the replicas.`);
+  throw new TribError('timeout', say`${mention(sentinel)} did not read the priority of the replicas.`);
 }
 
 /** Warns of each priority that could not be restored, and then returns false. */

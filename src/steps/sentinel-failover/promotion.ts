@@ -6,13 +6,14 @@
 
 import type { Peer } from '../../client/peer.ts';
 import type { Context, StepContext } from '../../context/context.ts';
-import { type AdvisedCommand, advice, say } from '../../core/advice.ts';
+import { advice } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
 import { poll } from '../../core/poll.ts';
+import { type AdvisedCommand, say } from '../../core/text.ts';
 import { warningIfAccepted } from '../../events/events.ts';
-import type { Address } from '../../protocol/text/addresses.ts';
+import { type Address, mention } from '../../protocol/text/addresses.ts';
 import { cutOf } from '../../protocol/text/history.ts';
-import { nameOf, type Server, type WatchedMaster } from '../../sentinel/group.ts';
+import type { Server, WatchedMaster } from '../../sentinel/group.ts';
 import { askServer } from '../../survey/sentinels.ts';
 import { catchUpMs } from '../../survey/write-states.ts';
 import { disconnectClients } from '../disconnect-clients.ts';
@@ -67,10 +68,10 @@ export async function promote(
   }
   if (master.view === undefined) return successor.address;
 
-  const doubt = `Writes to ${nameOf(master)} during the failover may be lost`;
+  const doubt = say`Writes to ${mention(master)} during the failover may be lost`;
   const message = force
-    ? `${doubt}: --force does not pause them.`
-    : `${nameOf(successor)} was promoted. ${doubt}: their pause ended before the failover did.`;
+    ? say`${doubt}: --force does not pause them.`
+    : say`${mention(successor)} was promoted. ${doubt}: their pause ended before the failover did.`;
   if (!wasPaused)
     emit(warningIfAccepted(force, new TribError('failed', message, { reason: 'keys-in-doubt' })));
   if (lastOffset !== undefined && !contenders.includes(successor))
@@ -87,7 +88,7 @@ async function demote(master: Server, successor: Server, force: boolean, context
   } catch (cause) {
     if (!(cause instanceof TribError)) throw cause;
     await disconnectClients(client, context);
-    const message = `${nameOf(successor)} was promoted, but ${nameOf(master)} is still a master. Writes that it accepts until the Sentinels make it a replica are lost. ${cause.message}`;
+    const message = say`${mention(successor)} was promoted, but ${mention(master)} is still a master. Writes that it accepts until the Sentinels make it a replica are lost. ${cause.text}`;
     const hint = `To end that at once, run REPLICAOF ${host} ${port} on it.`;
     context.emit(warningIfAccepted(force, new TribError('failed', message, { cause, hint })));
     return false;
@@ -102,7 +103,7 @@ async function refuseGap(successor: Server, lastOffset: number, { pool }: Contex
   if (lacking > 0)
     throw new TribError(
       'failed',
-      `The Sentinels promoted ${nameOf(successor)}, which lacked the last ${lacking} bytes of writes. These are lost.`,
+      say`The Sentinels promoted ${mention(successor)}, which lacked the last ${lacking} bytes of writes. These are lost.`,
       { reason: 'keys-lost' },
     );
 }
@@ -115,7 +116,7 @@ async function untilCaughtUp(
 ): Promise<number> {
   const { offset: goal, replicationId } = await askServer(pool, master);
   if (goal === undefined)
-    throw new TribError('unsafe', `${nameOf(master)} does not report its replication offset.`);
+    throw new TribError('unsafe', say`${mention(master)} does not report its replication offset.`);
   const deadlineMs = clock.monotonicMs() + catchUpMs;
   for (const replica of candidates) {
     const askBehind = async (): Promise<number | undefined> => {
@@ -130,7 +131,7 @@ async function untilCaughtUp(
       until: (behind) => behind !== undefined && behind <= 0,
       giveUp: (behind) => {
         const state = behind === undefined ? 'has not synchronized with' : `is ${behind} bytes behind`;
-        return new TribError('unsafe', `${nameOf(replica)} ${state} its master.`, {
+        return new TribError('unsafe', say`${mention(replica)} ${state} its master.`, {
           reason: 'replica-not-ready',
           hint: say`Nothing was promoted. See ${advice`trib check`} for the reason, or name another replica.`,
         });
@@ -144,12 +145,12 @@ function stillUnderWay({ name, master }: WatchedMaster, leader: Peer, isPaused: 
   const { host, port } = master.address;
   const cli = (...words: string[]): AdvisedCommand => advice`redis-cli -h ${host} -p ${port} ${words}`;
   const writes = isPaused
-    ? `Writes to ${nameOf(master)} stay paused for ${lastSpanMs / 60_000} minutes, because a promotion would discard them.`
-    : `If it does, the writes that ${nameOf(master)} accepts from then on are lost.`;
+    ? say`Writes to ${mention(master)} stay paused for ${lastSpanMs / 60_000} minutes, because a promotion would discard them.`
+    : say`If it does, the writes that ${mention(master)} accepts from then on are lost.`;
   const unpause = isPaused ? say` Only then end the pause: ${cli('client', 'unpause')}` : '';
   return new TribError(
     'timeout',
-    `A failover of ${name} is under way: ${nameOf(leader)} has the order, and may still promote a replica. ${writes}`,
+    say`A failover of ${name} is under way: ${mention(leader)} has the order, and may still promote a replica. ${writes}`,
     {
       hint: say`End the process of that Sentinel, or wait for it. If a replica has become a master, make the old one follow it: ${cli('replicaof', 'HOST', 'PORT')}.${unpause}`,
     },

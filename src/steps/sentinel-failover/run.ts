@@ -4,16 +4,17 @@ import { reasonToWait } from '../../client/command.ts';
 import type { StepContext } from '../../context/context.ts';
 import { counted } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
+import { say, type Text } from '../../core/text.ts';
 import { DataWait, joinLimit } from '../../data-wait/wait.ts';
 import type { Worker } from '../../data-wait/workers.ts';
 import { note, warning } from '../../events/events.ts';
 import { Conflict } from '../../jobs/conflict.ts';
 import type { SentinelFailover } from '../../plan/steps/sentinel-failover.ts';
-import { type Address, formatAddress, sameAddress } from '../../protocol/text/addresses.ts';
+import { type Address, mention, sameAddress } from '../../protocol/text/addresses.ts';
 import { announceRewrites } from '../../routines/rewrite-config.ts';
 import { contendersAmong, keysOf } from '../../sentinel/copies.ts';
 import { findMasterNamed } from '../../sentinel/find.ts';
-import { type Group, nameOf, namesOf, type Server, serversOf, watchersOf } from '../../sentinel/group.ts';
+import { type Group, namesOf, type Server, serversOf, watchersOf } from '../../sentinel/group.ts';
 import { candidatesFor, refuseHandover } from '../../sentinel/promotion.ts';
 import { missingServers } from '../../sentinel/readiness.ts';
 import { leaderOf } from '../../sentinel/switch.ts';
@@ -82,11 +83,11 @@ export async function sentinelFailover(
     if (chosen !== undefined && !sameAddress(chosen.address, successor))
       throw new TribError(
         'failed',
-        `The Sentinels promoted ${formatAddress(successor)} instead of ${nameOf(chosen)}.`,
+        say`The Sentinels promoted ${mention(successor)} instead of ${mention(chosen)}.`,
       );
     emit(
       note(
-        `${formatAddress(successor)} is the master of ${name} now.${force ? ` It has ${counted(keysOf(master), 'key')}.` : ''}`,
+        say`${mention(successor)} is the master of ${name} now.${force ? ` It has ${counted(keysOf(master), 'key')}.` : ''}`,
       ),
     );
   } finally {
@@ -112,13 +113,13 @@ interface FailoverResult {
  */
 async function untilAgreed(outcome: FailoverResult, context: StepContext): Promise<Server> {
   let workers: Worker[] = [];
-  let master!: Server | string;
+  let master!: Server | Text;
   const wait = new DataWait(
     { ...context, signal: new AbortController().signal },
     joinLimit(context),
     () => workers,
   );
-  const ask = async (): Promise<Server | string> => {
+  const ask = async (): Promise<Server | Text> => {
     const group = await surveyGroup(context.pool, outcome.seeds);
     const watched = findMasterNamed(group, outcome.name);
     workers = watched.replicas
@@ -126,13 +127,17 @@ async function untilAgreed(outcome: FailoverResult, context: StepContext): Promi
       .map((node) => ({ node, master: watched.master }));
     return settledMaster(group, outcome, context);
   };
-  const whyNot = async (): Promise<string | undefined> => {
+  const whyNot = async (): Promise<Text | undefined> => {
     master = await ask().catch(reasonToWait);
-    return typeof master === 'string' ? wait.show(master) : undefined;
+    return isServer(master) ? undefined : wait.show(master);
   };
   await wait.poll(whyNot, () => 100);
-  if (typeof master !== 'string') return master;
-  throw new TribError('timeout', `${formatAddress(outcome.successor)} was promoted, but ${master}.`);
+  if (isServer(master)) return master;
+  throw new TribError('timeout', say`${mention(outcome.successor)} was promoted, but ${master}.`);
+}
+
+function isServer(found: Server | Text): found is Server {
+  return typeof found === 'object' && 'address' in found;
 }
 
 /** Returns the new master, or what is still missing. */
@@ -140,10 +145,10 @@ function settledMaster(
   group: Group,
   { name, successor, broken }: FailoverResult,
   { emit }: StepContext,
-): Server | string {
+): Server | Text {
   const unaware = watchersOf(group, name).filter(({ view }) => !sameAddress(view.address, successor));
   if (unaware.length > 0)
-    return `${namesOf(unaware.map(({ sentinel }) => sentinel))} does not know the new master yet`;
+    return say`${namesOf(unaware.map(({ sentinel }) => sentinel))} does not know the new master yet`;
   const watched = findMasterNamed(group, name);
   const isBroken = ({ address, view }: Server): boolean =>
     view?.linkUp !== true && broken.some((other) => sameAddress(other.address, address));
@@ -156,7 +161,7 @@ function settledMaster(
   if (leader === undefined) return watched.master;
   const awaited = watched.replicas.filter(isBroken);
   if (awaited.length === 0) return `a failover of ${name} is in progress`;
-  const message = `${namesOf(awaited)} is not connected to the new master. ${nameOf(leader.sentinel)} waits up to ${leader.view.failoverTimeoutMs / 1000} s for that, and no other failover can be ordered meanwhile.`;
+  const message = say`${namesOf(awaited)} is not connected to the new master. ${mention(leader.sentinel)} waits up to ${leader.view.failoverTimeoutMs / 1000} s for that, and no other failover can be ordered meanwhile.`;
   emit(warning(message));
   return watched.master;
 }

@@ -2,8 +2,9 @@
 
 import type { Peer } from '../../client/peer.ts';
 import type { Context } from '../../context/context.ts';
+import { say } from '../../core/text.ts';
 import { warning } from '../../events/events.ts';
-import { formatAddress } from '../../protocol/text/addresses.ts';
+import { mention } from '../../protocol/text/addresses.ts';
 import { tryRewrite } from '../../routines/rewrite-config.ts';
 
 /** Warns if the server has a file and does not write it. `outdated`: what the file may then contain. */
@@ -12,7 +13,7 @@ export async function rewriteConfig(server: Peer, outdated: string, { pool, emit
   if (reason !== undefined)
     emit(
       warning(
-        `The configuration file of ${formatAddress(server.address)} may still have ${outdated}. ${reason}`,
+        say`The configuration file of ${mention(server.address)} may still have ${outdated}. ${reason}`,
       ),
     );
 }

@@ -4,7 +4,9 @@ import { ifFailed } from '../../client/command.ts';
 import type { NodeClient } from '../../client/node-client.ts';
 import type { Context } from '../../context/context.ts';
 import type { Timer } from '../../core/clock.ts';
+import { say } from '../../core/text.ts';
 import { note } from '../../events/events.ts';
+import { mention } from '../../protocol/text/addresses.ts';
 import { nameOf } from '../../sentinel/group.ts';
 
 /** Sentinels send PUBLISH to the master, which waits like a write, so after a long pause they take it for down. */
@@ -59,7 +61,7 @@ export class WritePause {
     if (this.#isLeft) return;
     if ((await this.#client.call(['CLIENT', 'UNPAUSE'], { repeatable: true }).catch(ifFailed(null))) !== null)
       return;
-    const message = `${nameOf(this.#client)} did not accept CLIENT UNPAUSE, so its writes may wait for up to ${spanMs / 1000} s.`;
+    const message = say`${mention(nameOf(this.#client))} did not accept CLIENT UNPAUSE, so its writes may wait for up to ${spanMs / 1000} s.`;
     this.#context.emit(note(message));
   }
 }

@@ -4,8 +4,9 @@ import { asFailure, type Command, ReplyError, refusal } from '../../client/comma
 import { authenticate } from '../../client/login.ts';
 import type { Peer } from '../../client/peer.ts';
 import { type Context, uninterruptible } from '../../context/context.ts';
-import { asState, joinText, nothingChanged } from '../../core/advice.ts';
+import { asState, nothingChanged } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
+import { joinText, type Text } from '../../core/text.ts';
 import { warning } from '../../events/events.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import { untilAppendOnlyFile } from '../../routines/append-only-file.ts';
@@ -59,7 +60,7 @@ async function complete(
 export async function undoAll(
   made: readonly Change[],
   culprit: Peer,
-  reason: string,
+  reason: Text,
   context: Context,
 ): Promise<void> {
   const left = new Set<string>();

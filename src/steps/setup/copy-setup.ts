@@ -4,10 +4,12 @@ import { asFailure } from '../../client/command.ts';
 import { type Setup, settingOf } from '../../cluster/settings/setup.ts';
 import type { Context } from '../../context/context.ts';
 import { TribError } from '../../core/errors.ts';
+import { say, type Text } from '../../core/text.ts';
 import { unavoidable } from '../../core/unavoidable.ts';
 import { warning } from '../../events/events.ts';
 import type { CopySetup } from '../../plan/steps/copy-setup.ts';
 import { nameOfRef } from '../../plan/steps/step-kind.ts';
+import { mention } from '../../protocol/text/addresses.ts';
 import { canRewrite, whyNoRewrite } from '../../protocol/text/server-bugs.ts';
 import { askRewrite } from '../../survey/rewrite-risk.ts';
 import { askSetup, partsForJoiningNode } from '../../survey/setups.ts';
@@ -32,7 +34,7 @@ export async function copySetup(step: CopySetup, context: Context): Promise<'don
   if (!(await changeAllOrNone(changes, context)))
     throw new TribError(
       'failed',
-      `${name} has not accepted the users and settings of ${nameOfRef(step.source)}.`,
+      say`${mention(name)} has not accepted the users and settings of ${mention(step.source)}.`,
       {
         node: name,
         hint: 'Set what it has refused by hand, in a form that it accepts.',
@@ -44,7 +46,7 @@ export async function copySetup(step: CopySetup, context: Context): Promise<'don
       warning(
         unavoidable(
           'unsaved-setup',
-          `Add the copied users and settings to the configuration of ${name}, or it forgets them at a restart. ${unsaved}`,
+          say`Add the copied users and settings to the configuration of ${mention(name)}, or it forgets them at a restart. ${unsaved}`,
         ),
       ),
     );
@@ -52,13 +54,13 @@ export async function copySetup(step: CopySetup, context: Context): Promise<'don
 }
 
 /** Returns why the node has not saved everything. */
-async function save({ hadUsers }: CopySetup, target: Setup, context: Context): Promise<string | undefined> {
+async function save({ hadUsers }: CopySetup, target: Setup, context: Context): Promise<Text | undefined> {
   const { node, info } = target;
   if (settingOf(target, 'aclfile')) await saveAll([{ node, file: 'aclfile' }], context);
   if (!canRewrite(info)) return `${whyNoRewrite(info) ?? 'It has no configuration file'}.`;
   const risk = (await askRewrite(context.pool.at(node)))?.risk;
   if (risk !== undefined && (risk.outcome === 'warning' || hadUsers))
-    return `${risk.message} If it has no such lines, run CONFIG REWRITE on it.`;
+    return say`${risk.message} If it has no such lines, run CONFIG REWRITE on it.`;
   await saveAll([{ node, file: 'config' }], context);
   return undefined;
 }

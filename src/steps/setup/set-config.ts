@@ -1,14 +1,16 @@
 /** Changes one setting on all nodes of the step, or on none. Files are written only after every node has accepted it. */
+
 import { type Command, ifFailed } from '../../client/command.ts';
 import { namesOf } from '../../cluster/model/topology.ts';
 import { type Setup, settingOf } from '../../cluster/settings/setup.ts';
 import type { Context } from '../../context/context.ts';
 import { groupBy } from '../../core/collections.ts';
 import { TribError } from '../../core/errors.ts';
+import { say } from '../../core/text.ts';
 import { warning } from '../../events/events.ts';
-import { nameOfRef } from '../../plan/plan.ts';
 import { type SetConfig, shownValue } from '../../plan/steps/set-config.ts';
 import { rulesAbout } from '../../protocol/text/acl-rules.ts';
+import { mention } from '../../protocol/text/addresses.ts';
 import { canonicalValue, isSecretSetting, numberIn } from '../../protocol/text/directives.ts';
 import { canRewrite } from '../../protocol/text/server-bugs.ts';
 import { askSetup, partsForSetting, passwordRule } from '../../survey/setups.ts';
@@ -32,7 +34,7 @@ export async function setConfig(step: SetConfig, context: Context): Promise<'don
     else overtaken = setup;
   }
   if (overtaken !== undefined) {
-    const reason = `${name} of ${nameOfRef(overtaken.node)} was set to ${shownValue(settingOf(overtaken, name))} since the plan was made. Make a new plan.`;
+    const reason = say`${name} of ${mention(overtaken.node)} was set to ${shownValue(settingOf(overtaken, name))} since the plan was made. Make a new plan.`;
     await undoAll(
       changes.filter(({ isMade }) => isMade),
       overtaken.node,
@@ -42,7 +44,9 @@ export async function setConfig(step: SetConfig, context: Context): Promise<'don
   } else if (!(await changeAllOrNone(changes, context))) {
     const ahead = setups.filter((setup) => settingOf(setup, name) === value).map(({ node }) => node);
     if (isSecretSetting(name) && ahead.length > 0)
-      context.emit(warning(`The new ${name} stays on ${namesOf(ahead)}, where it was set before this run.`));
+      context.emit(
+        warning(say`The new ${name} stays on ${namesOf(ahead)}, where it was set before this run.`),
+      );
   } else {
     await warnOfOtherNumbers(setups, name, value, context);
     await saveAll(step.rewrite ? setups.flatMap((setup) => savesOf(setup, name)) : [], context);
@@ -66,7 +70,7 @@ async function warnOfOtherNumbers(
   );
   for (const [stored, some] of groupBy(answers.flat(), (answer) => answer.stored))
     if (numberIn(stored) !== numberIn(value))
-      emit(warning(`${namesOf(some.map(({ node }) => node))} stored ${stored} instead of ${value}.`));
+      emit(warning(say`${namesOf(some.map(({ node }) => node))} stored ${stored} instead of ${value}.`));
 }
 
 function getCommand({ settings }: Setup, name: string): Command {

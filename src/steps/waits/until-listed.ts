@@ -12,12 +12,13 @@ import { missingFor, unlistedReplicas } from '../../cluster/model/readiness.ts';
 import type { ClusterNode, NodeView, Topology } from '../../cluster/model/topology.ts';
 import { lineIn, mastersOf, nodeById, viewsOf } from '../../cluster/model/topology.ts';
 import type { Context } from '../../context/context.ts';
-import { advice, hintText, say } from '../../core/advice.ts';
+import { advice, hintText } from '../../core/advice.ts';
 import { allEnded } from '../../core/all-ended.ts';
-import { Interrupted } from '../../core/errors.ts';
+import { Interrupted, TribError } from '../../core/errors.ts';
 import type { Attempt } from '../../core/poll.ts';
 import { poll } from '../../core/poll.ts';
 import { withoutFullStop } from '../../core/sentence.ts';
+import { say, type Text } from '../../core/text.ts';
 import { note } from '../../events/events.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import { NodesParser } from '../../protocol/text/many-nodes.ts';
@@ -42,7 +43,7 @@ export async function untilListed(nodes: readonly NodeView[], context: Context):
   if (obstacle === undefined) return;
   if (context.signal.aborted) throw new Interrupted();
   const seed = formatAddress((nodes[0] as NodeView).address);
-  const reason = typeof obstacle === 'string' ? obstacle : withoutFullStop(obstacle.message);
+  const reason = obstacle instanceof TribError ? withoutFullStop(obstacle.text) : obstacle;
   const way =
     obstacle instanceof SlotsDenied
       ? hintText(obstacle.remedies)
@@ -54,7 +55,7 @@ export async function untilListed(nodes: readonly NodeView[], context: Context):
  * Sends WAIT and MEET until every replica is listed. Returns a description of what is still missing at the
  * time limit, if anything. Throws a TribError.
  */
-async function hurry(nodes: readonly NodeView[], context: Context): Promise<string | undefined> {
+async function hurry(nodes: readonly NodeView[], context: Context): Promise<Text | undefined> {
   const { pool, clock, signal } = context;
   const nextMeetMs = new Map<string, number>();
   const ask = async ({ count }: Attempt): Promise<Topology> => {

@@ -9,9 +9,10 @@ import { isAboutToServe, refusals } from '../../cluster/model/readiness.ts';
 import { answeringNodes } from '../../cluster/model/topology.ts';
 import type { StepContext } from '../../context/context.ts';
 import { joinLimits, stillWaiting } from '../../context/context.ts';
-import { advice, say } from '../../core/advice.ts';
+import { advice } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
 import { poll } from '../../core/poll.ts';
+import { say, type Text } from '../../core/text.ts';
 import { takesByForce } from '../../plan/changes.ts';
 import { NodesParser } from '../../protocol/text/many-nodes.ts';
 import { askNode } from '../../survey/ask-node.ts';
@@ -26,7 +27,7 @@ export async function untilSlotsServed(context: StepContext): Promise<void> {
   if (!endsOutage || plan.operation === 'create') return;
   let nodes: readonly Peer[] = answeringNodes(restarts.topology);
   const pool = context.pool.withoutRetries();
-  const whyNot = async (): Promise<string | undefined> => {
+  const whyNot = async (): Promise<Text | undefined> => {
     const options = { ...answering, parser: new NodesParser() };
     const views = await Promise.all(nodes.map((node) => askNode(pool, node, options).catch(ifFailed([]))));
     const delayed = views.flat().filter(isAboutToServe);
@@ -36,10 +37,10 @@ export async function untilSlotsServed(context: StepContext): Promise<void> {
   const reason = await poll(whyNot, {
     ...joinLimits(context),
     until: (why) => why === undefined,
-    onWait: (why) => stillWaiting(context, why as string),
+    onWait: (why) => stillWaiting(context, why as Text),
   }).finally(() => pool.close());
   if (reason === undefined || signal.aborted) return;
-  throw new TribError('timeout', `All slots have a master, but ${reason}.`, {
+  throw new TribError('timeout', say`All slots have a master, but ${reason}.`, {
     hint: say`To wait until it serves: ${advice`trib wait`}`,
   });
 }

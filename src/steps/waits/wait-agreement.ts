@@ -17,14 +17,15 @@ import {
   stillWaiting,
   watchElection,
 } from '../../context/context.ts';
-import { advice, say } from '../../core/advice.ts';
+import { advice } from '../../core/advice.ts';
 import { filterAsync } from '../../core/collections.ts';
 import { TribError } from '../../core/errors.ts';
+import { say, type Text } from '../../core/text.ts';
 import { DataWait, joinLimit } from '../../data-wait/wait.ts';
 import { workerOfPlan } from '../../data-wait/workers.ts';
 import type { NodeRef, WaitAgreement } from '../../plan/plan.ts';
 import { stepsOf } from '../../plan/steps/kinds.ts';
-import { formatAddress } from '../../protocol/text/addresses.ts';
+import { mention } from '../../protocol/text/addresses.ts';
 import { NodesParser } from '../../protocol/text/many-nodes.ts';
 import { ownLineOf } from '../../protocol/text/nodes.ts';
 import { introduce } from '../../routines/meets.ts';
@@ -43,18 +44,18 @@ export async function waitAgreement(step: WaitAgreement, context: StepContext): 
   const wait = new DataWait(context, joinLimit(context), () =>
     unanswered.map((node) => workerOfPlan(node, context)),
   );
-  let silence = '';
-  const report = reportingWait(context, () => `not all nodes answer: ${silence}`, wait);
+  let silence: Text = '';
+  const report = reportingWait(context, () => say`not all nodes answer: ${silence}`, wait);
   const refuseOutage = watchOutage(context);
-  const giveUp = (reason: string) =>
-    new TribError('timeout', `The nodes do not agree: ${reason}.`, {
+  const giveUp = (reason: Text) =>
+    new TribError('timeout', say`The nodes do not agree: ${reason}.`, {
       hint: say`To see the differences, use ${advice`trib check`}.`,
     });
   return wait.until(giveUp, async (attempt) => {
     const { elapsedMs } = attempt;
     const { nodes, views } = await queryRelevant(step.nodes, context);
-    unanswered = typeof views === 'string' ? nodes : [];
-    if (typeof views === 'string') {
+    unanswered = Array.isArray(views) ? [] : nodes;
+    if (!Array.isArray(views)) {
       await refuseOutage(nodes);
       silence = views;
       report(views, attempt);
@@ -76,7 +77,7 @@ export async function waitAgreement(step: WaitAgreement, context: StepContext): 
       await introduce(acquainted, context);
     }
     const [told, viewer] = example;
-    const reason = `${formatAddress(viewer.address)} does not know the state of ${formatAddress(told.address)} yet`;
+    const reason = say`${mention(viewer.address)} does not know the state of ${mention(told.address)} yet`;
     return stillWaiting(context, reason, outdated.length);
   });
 }
@@ -91,7 +92,7 @@ function watchOutage({ plan, pool, clock }: StepContext): (nodes: readonly NodeR
     if (isElectionOver(failed !== undefined) && failed !== undefined)
       throw new TribError(
         'timeout',
-        `${formatAddress(failed.address)} has failed, and no replica has replaced it.`,
+        say`${mention(failed.address)} has failed, and no replica has replaced it.`,
         {
           hint: say`Its slots are not served. See ${advice`trib check`}.`,
         },
@@ -100,13 +101,13 @@ function watchOutage({ plan, pool, clock }: StepContext): (nodes: readonly NodeR
 }
 
 /**
- * Queries all nodes, except dead ones that have no slots, and those that were removed. A string is a reason
+ * Queries all nodes, except dead ones that have no slots, and those that were removed. A text is a reason
  * to wait.
  */
 async function queryRelevant(
   all: readonly NodeRef[],
   { pool, plan, learned }: StepContext,
-): Promise<{ readonly nodes: NodeRef[]; readonly views: NodeView[] | string }> {
+): Promise<{ readonly nodes: NodeRef[]; readonly views: NodeView[] | Text }> {
   const parser = new NodesParser();
   const asked = all.map((node) => ({ node, view: askNode(pool, node, { parser, waitMs: 0 }) }));
   // A node that does not answer may take long to time out; the first that answers already knows which have failed.
@@ -124,7 +125,7 @@ async function queryRelevant(
   });
   const views = await Promise.all(counting.map(({ view }) => view)).catch(reasonToWait);
   const nodes = counting.map(({ node }) => node);
-  if (typeof views === 'string') return { nodes, views };
+  if (!Array.isArray(views)) return { nodes, views };
   const joining = stepsOf(plan.steps, 'join').map(({ node }) => node.id);
   const removed = views.map((view) => !joining.includes(view.id) && wasRemoved(view, views));
   return { nodes: nodes.filter((_, at) => !removed[at]), views: views.filter((_, at) => !removed[at]) };

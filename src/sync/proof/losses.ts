@@ -1,9 +1,10 @@
 /** Counts what a sync would destroy on its target, and names examples. Pure. */
 
-import { type Hint, joinText, orWithFlag, type Text } from '../../core/advice.ts';
+import { type Hint, orWithFlag } from '../../core/advice.ts';
 import { counted } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
 import { keyLines } from '../../core/key-lines.ts';
+import { joinText, type Text } from '../../core/text.ts';
 import { nameOfKey } from '../../transfer/live/scope.ts';
 import type { KeyName } from '../../transfer/write/entries.ts';
 
@@ -73,7 +74,7 @@ export class Losses {
     return joinText(this.#lines((loss, keys) => `On the target, ${keys} will be ${texts[loss][1]}:`));
   }
 
-  #lines(heading: (loss: Loss, keys: string) => string): string[] {
+  #lines(heading: (loss: Loss, keys: string) => string): Text[] {
     return (Object.keys(texts) as Loss[]).flatMap((loss) => {
       const { count = 0, examples = [] } = this.#found.get(loss) ?? {};
       return count === 0 ? [] : [heading(loss, counted(count, 'key')), ...keyLines(examples, count)];

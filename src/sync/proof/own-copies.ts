@@ -6,12 +6,12 @@
 import { ifExpected, ifFailed, ifThrown, NotNow } from '../../client/command.ts';
 import { explains } from '../../cluster/settings/eviction.ts';
 import type { StepContext } from '../../context/context.ts';
-import { joinText } from '../../core/advice.ts';
 import { within } from '../../core/clock.ts';
 import { inChunks } from '../../core/collections.ts';
 import { Interrupted, TribError } from '../../core/errors.ts';
 import { outcomeIgnored } from '../../core/expected-errors.ts';
 import { keyLines } from '../../core/key-lines.ts';
+import { joinText } from '../../core/text.ts';
 import { warning } from '../../events/events.ts';
 import { isStream } from '../../protocol/rdb/fingerprint.ts';
 import { keySlot } from '../../protocol/slots/key-slot.ts';

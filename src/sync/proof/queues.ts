@@ -4,9 +4,10 @@
  */
 
 import { ifFailed, type Reply } from '../../client/command.ts';
-import { joinText, orWithFlag } from '../../core/advice.ts';
+import { orWithFlag } from '../../core/advice.ts';
 import { counted } from '../../core/counted.ts';
 import { keyLines } from '../../core/key-lines.ts';
+import { joinText } from '../../core/text.ts';
 import type { QueueLevel } from '../../protocol/rdb/fingerprint.ts';
 import { parseClients } from '../../protocol/text/client-list.ts';
 import { infoNumber, parseInfo } from '../../protocol/text/info.ts';

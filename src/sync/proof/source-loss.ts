@@ -4,10 +4,11 @@
  */
 
 import { namesOf } from '../../cluster/model/topology.ts';
-import { joinText, orWithFlag } from '../../core/advice.ts';
+import { orWithFlag } from '../../core/advice.ts';
 import { sumOf } from '../../core/collections.ts';
 import { counted } from '../../core/counted.ts';
 import { Interrupted, TribError } from '../../core/errors.ts';
+import { joinText, say, type Text } from '../../core/text.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import { cutOf, runIdOf } from '../../protocol/text/history.ts';
@@ -24,7 +25,7 @@ import { callsOn } from './write-counts.ts';
 
 export interface SourceLoss {
   readonly losses: Losses;
-  readonly cause: string;
+  readonly cause: Text;
 }
 
 export const sourceLossHint = orWithFlag(
@@ -101,7 +102,7 @@ async function findEmptied(
   const { losses, keys } = await compare(mark, search);
   if (keys.delete === 0) return undefined;
   search.checkpoint.noteLoss(mark);
-  const cause = `The source seems to have lost data: after a restart or failover, ${namesOf(promotedReplicas)} has ${counted(left, 'key')} instead of ${state.keys}.`;
+  const cause = say`The source seems to have lost data: after a restart or failover, ${namesOf(promotedReplicas)} has ${counted(left, 'key')} instead of ${state.keys}.`;
   return { losses, cause };
 }
 
@@ -154,8 +155,8 @@ export async function findSourceLoss(mark: TargetMark, search: Search): Promise<
     return undefined;
   checkpoint.noteLoss(mark);
   const cause = isOlder
-    ? `The source has lost data: ${namesOf(promotedReplicas)} went back to a state from before the last copy.`
-    : `A master of the source has restarted or left, and trib cannot show that its keys are all on ${namesOf(promotedReplicas)}. If it was shut down cleanly and has loaded its latest files, clients have made these changes.`;
+    ? say`The source has lost data: ${namesOf(promotedReplicas)} went back to a state from before the last copy.`
+    : say`A master of the source has restarted or left, and trib cannot show that its keys are all on ${namesOf(promotedReplicas)}. If it was shut down cleanly and has loaded its latest files, clients have made these changes.`;
   return { losses, cause };
 }
 

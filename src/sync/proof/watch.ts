@@ -1,10 +1,12 @@
 /** Learns from the masters of the target which keys change without the sync, and in which slots it may have missed some. */
+
 import { NotNow, ReplyError, withoutArguments } from '../../client/command.ts';
 import { Invalidations } from '../../client/invalidations.ts';
 import { allEnded } from '../../core/all-ended.ts';
+import { say, type Text } from '../../core/text.ts';
 import { keySlot } from '../../protocol/slots/key-slot.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
-import { formatAddress } from '../../protocol/text/addresses.ts';
+import { mention } from '../../protocol/text/addresses.ts';
 import type { DataSet } from '../../transfer/live/data-set.ts';
 import type { Scope } from '../../transfer/live/scope.ts';
 import type { Shard } from '../../transfer/live/shard.ts';
@@ -32,7 +34,7 @@ export class Watch {
   /** Slots in which keys may have changed without a report. */
   readonly gaps = new SlotSet();
   /** Why a master reports nothing. */
-  refusal: string | undefined;
+  refusal: Text | undefined;
   /** Counts the surveys at which consumer groups had been used, which servers do not report. */
   groupUses = 0;
   #isClosed = false;
@@ -114,7 +116,7 @@ export class Watch {
     }).finally(() => listener.close());
     const invalidations = opened instanceof ReplyError ? undefined : opened;
     if (opened instanceof ReplyError) {
-      const reply = `${formatAddress(shard.address)} replied: ${withoutArguments(opened)}`;
+      const reply = say`${mention(shard.address)} replied: ${withoutArguments(opened)}`;
       if (opened.isPassing) throw new NotNow(reply);
       this.refusal ??= reply;
     }

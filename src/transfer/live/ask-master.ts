@@ -1,8 +1,10 @@
 /** Queries what a layout needs to know of a server. */
+
 import { NotNow } from '../../client/command.ts';
 import type { Peer } from '../../client/peer.ts';
 import type { ClientPool } from '../../client/pool.ts';
-import { formatAddress } from '../../protocol/text/addresses.ts';
+import { say } from '../../core/text.ts';
+import { mention } from '../../protocol/text/addresses.ts';
 import { type InfoFields, parseInfo } from '../../protocol/text/info.ts';
 import type { NodeLine } from '../../protocol/text/nodes.ts';
 import { linesIn, nodesQuestion } from '../../survey/cluster-nodes.ts';
@@ -29,7 +31,7 @@ export async function askMaster(pool: ClientPool, peer: Peer, isCluster: boolean
   if (info.get('loading') === '1') {
     // The server refuses this, so that the client follows the progress of the load.
     await client.pipeline([['PING']], surveyOptions);
-    throw new NotNow(`${formatAddress(address)} is loading its data.`);
+    throw new NotNow(say`${mention(address)} is loading its data.`);
   }
   return { id: peer.id, address, info, lines };
 }

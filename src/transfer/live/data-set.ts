@@ -8,9 +8,10 @@ import type { ClientPool } from '../../client/pool.ts';
 import { allEnded } from '../../core/all-ended.ts';
 import { outcomeIgnored } from '../../core/expected-errors.ts';
 import { type Attempt, poll } from '../../core/poll.ts';
+import { say } from '../../core/text.ts';
 import type { CrashWatch } from '../../guards/crash-watch.ts';
 import { keySlot, SLOT_COUNT } from '../../protocol/slots/key-slot.ts';
-import { type Address, formatAddress, sameAddress } from '../../protocol/text/addresses.ts';
+import { type Address, mention, sameAddress } from '../../protocol/text/addresses.ts';
 import { type DatabaseKeys, infoDatabases, parseInfo } from '../../protocol/text/info.ts';
 import { isRedirection } from '../../protocol/text/server-replies.ts';
 import { KeyRouter } from '../../survey/key-router.ts';
@@ -244,7 +245,7 @@ export class DataSet {
   #redirect(request: Request, from: Peer, { message }: ReplyError, mayRepeat: boolean): void {
     const redirection = this.router.follow(message, from);
     if (redirection?.node === undefined || !mayRepeat)
-      throw new NotNow(`${formatAddress(from.address)} replied: ${message}`);
+      throw new NotNow(say`${mention(from.address)} replied: ${message}`);
     request.importer = redirection.kind === 'ASK' ? redirection.node : undefined;
   }
 }
@@ -272,5 +273,5 @@ export function masterAt(address: Address, reply: Reply | undefined): Position {
   const info = parseInfo(String(reply));
   if (info.get('role') === 'master') return positionIn(info);
   const why = reply instanceof ReplyError ? `replied: ${reply.message}` : 'is no longer a master.';
-  throw new NotNow(`${formatAddress(address)} ${why}`);
+  throw new NotNow(say`${mention(address)} ${why}`);
 }

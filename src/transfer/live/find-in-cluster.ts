@@ -4,12 +4,13 @@ import { asFailure, ConnectionLost, ifFailed, NotNow } from '../../client/comman
 import { type Peer, peerOfLine } from '../../client/peer.ts';
 import type { ClientPool } from '../../client/pool.ts';
 import { isFailing } from '../../cluster/model/merge.ts';
-import { advice, say } from '../../core/advice.ts';
+import { advice } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
 import { forEitherSide } from '../../core/sides.ts';
+import { say } from '../../core/text.ts';
 import { SLOT_COUNT } from '../../protocol/slots/key-slot.ts';
 import { rangesOf, SlotSet } from '../../protocol/slots/slot-set.ts';
-import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
+import { type Address, formatAddress, mention } from '../../protocol/text/addresses.ts';
 import { isMaster, type NodeLine, ownLineOf } from '../../protocol/text/nodes.ts';
 import { askPings, ignoresPings } from '../../survey/pings.ts';
 import { surveySeed } from '../../survey/survey.ts';
@@ -80,12 +81,15 @@ export async function findInCluster(
     const seed = formatAddress(masters[0]?.address ?? seeds[0] ?? (earlier?.nodes[0]?.address as Address));
     // No failover will repair that.
     if (earlier === undefined && owned.size === 0 && members.length === 1)
-      throw new TribError('failed', `${seed} belongs to no cluster, and has no slots.`, {
+      throw new TribError('failed', say`${mention(seed)} belongs to no cluster, and has no slots.`, {
         hint: 'Check the address and its port.',
       });
-    throw new NotNow(`${SLOT_COUNT - owned.size} slots of the cluster of ${seed} have no master.`, {
-      hint: say`See ${advice`trib check ${seed}`}`,
-    });
+    throw new NotNow(
+      say`${SLOT_COUNT - owned.size} slots of the cluster of ${mention(seed)} have no master.`,
+      {
+        hint: say`See ${advice`trib check ${seed}`}`,
+      },
+    );
   }
   const { node, error } = failure;
   const runs = lines.some(

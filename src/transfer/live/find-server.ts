@@ -7,10 +7,11 @@ import { ConnectionLost, ifFailed, NotNow } from '../../client/command.ts';
 import { type Peer, replicaAt } from '../../client/peer.ts';
 import type { ClientPool } from '../../client/pool.ts';
 import { describeServer, OtherServer } from '../../client/proof.ts';
-import { orWithFlag, say } from '../../core/advice.ts';
+import { orWithFlag } from '../../core/advice.ts';
 import type { TribError } from '../../core/errors.ts';
 import { forEitherSide } from '../../core/sides.ts';
-import { type Address, formatAddress, sameAddress } from '../../protocol/text/addresses.ts';
+import { say } from '../../core/text.ts';
+import { type Address, formatAddress, mention, sameAddress } from '../../protocol/text/addresses.ts';
 import { replicationIdsOf } from '../../protocol/text/history.ts';
 import { type InfoFields, infoKeyCount, infoNumber, infoReplicas } from '../../protocol/text/info.ts';
 import { findMasterNamed } from '../../sentinel/find.ts';
@@ -74,7 +75,7 @@ export function sentinelFinder(
     const server = await findListedServer(pool, group, watched.master, surveyOptions);
     const master = await askMaster(pool, server, false);
     if (master.info.get('role') !== 'master')
-      throw new NotNow(`${formatAddress(master.address)} is no longer a master.`);
+      throw new NotNow(say`${mention(master.address)} is no longer a master.`);
     // Sentinels list a replication link of trib as a replica with port 0.
     const replicas = watched.replicas
       .filter(({ address }) => address.port !== 0)
@@ -118,7 +119,7 @@ async function masterOf(pool: ClientPool, start: FoundServer, given: readonly Fo
   let view = await askMaster(pool, start, false);
   for (let hops = 0; view.info.get('role') !== 'master'; hops++) {
     const { info } = view;
-    if (hops === maxReplicaChain) throw new NotNow(`${formatAddress(start.address)} has no master.`);
+    if (hops === maxReplicaChain) throw new NotNow(say`${mention(start.address)} has no master.`);
     const address = { host: info.get('master_host') ?? '', port: infoNumber(info, 'master_port') ?? 0 };
     const master =
       given.find((other) => other.info.get('role') === 'master' && sharesHistory(other.info, info)) ??
@@ -127,7 +128,7 @@ async function masterOf(pool: ClientPool, start: FoundServer, given: readonly Fo
       throw new OtherServer(
         address,
         describeServer(master.info),
-        `the master whose data ${formatAddress(view.address)} has`,
+        say`the master whose data ${mention(view.address)} has`,
       );
     view = await askMaster(pool, master, false);
   }
@@ -137,19 +138,16 @@ async function masterOf(pool: ClientPool, start: FoundServer, given: readonly Fo
 function aboutMasterOf(replica: Address): (error: unknown) => never {
   return (error) => {
     if (!(error instanceof ConnectionLost)) throw error;
-    throw new NeedsRoute(
-      say`${formatAddress(replica)} is a replica, and trib needs its master. ${error.text}`,
-      {
-        reason: error.reason,
-        node: error.node,
-        hint: forEitherSide(({ flag }) =>
-          orWithFlag(
-            `If the master runs, add ${flag('proxy')}, or list a forwarded port for it too.`,
-            flag('proxy'),
-          ),
+    throw new NeedsRoute(say`${mention(replica)} is a replica, and trib needs its master. ${error.text}`, {
+      reason: error.reason,
+      node: error.node,
+      hint: forEitherSide(({ flag }) =>
+        orWithFlag(
+          `If the master runs, add ${flag('proxy')}, or list a forwarded port for it too.`,
+          flag('proxy'),
         ),
-      },
-    );
+      ),
+    });
   };
 }
 

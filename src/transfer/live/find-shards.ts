@@ -5,6 +5,7 @@
 
 import type { ClientPool } from '../../client/pool.ts';
 import { TribError } from '../../core/errors.ts';
+import { say } from '../../core/text.ts';
 import type { Address } from '../../protocol/text/addresses.ts';
 import type { InfoFields } from '../../protocol/text/info.ts';
 import { isSentinelInfo } from '../../protocol/text/server-replies.ts';
@@ -25,7 +26,7 @@ export async function finderFor(
   if (pool.options.standalone) return inCluster;
   if (isSentinelInfo(info)) return sentinelFinder(pool, seeds, masterName);
   if (masterName !== undefined)
-    throw new TribError('usage', '--from-master needs the address of a Sentinel in --from.');
+    throw new TribError('usage', say`--from-master needs the address of a Sentinel in --from.`);
   if (info.get('cluster_enabled') === '1') return inCluster;
   return serverFinder(pool, seeds);
 }

@@ -2,8 +2,11 @@
  * Presents one database of a source or a target as database 0. The two swap their numbers, so that all other
  * databases stay visible, and the same function leads back. Pure.
  */
+
 import { counted } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
+import { say } from '../../core/text.ts';
+import { mention } from '../../protocol/text/addresses.ts';
 import type { DatabaseKeys, InfoFields } from '../../protocol/text/info.ts';
 
 export function swapDatabase(db: number, chosen = 0): number {
@@ -36,7 +39,7 @@ export function emptyDatabase(
 }
 
 export function noSuchDatabase(source: string, fromDb: number): TribError {
-  return new TribError('usage', `The source ${source} has no database ${fromDb}.`, {
+  return new TribError('usage', say`The source ${mention(source)} has no database ${fromDb}.`, {
     hint: 'INFO keyspace on the source lists the databases that have keys.',
   });
 }

@@ -8,9 +8,10 @@ import type { NodeClient } from '../../client/node-client.ts';
 import { namesIn, packedScan } from '../../client/scan-page.ts';
 import { isAlmostFull, memoryOf } from '../../cluster/settings/memory.ts';
 import type { KeyFilter } from '../../core/key-filter.ts';
+import { say } from '../../core/text.ts';
 import { keySlot } from '../../protocol/slots/key-slot.ts';
 import { rangesOf, type SlotRange, SlotSet } from '../../protocol/slots/slot-set.ts';
-import { formatAddress } from '../../protocol/text/addresses.ts';
+import { mention } from '../../protocol/text/addresses.ts';
 import type { KeyName } from '../write/entries.ts';
 import { type DataSet, masterAt } from './data-set.ts';
 import type { Scope } from './scope.ts';
@@ -159,7 +160,7 @@ export class KeyLister {
     if (reply instanceof ReplyError && !reply.isPassing) throw refusal(shard.address, command, reply);
     // A cursor is only valid in the process that returned it.
     if (masterAt(shard.address, info).id !== shard.position.id || !Array.isArray(reply))
-      throw new NotNow(`${formatAddress(shard.address)} has restarted or failed over.`);
+      throw new NotNow(say`${mention(shard.address)} has restarted or failed over.`);
     scan.cursor = String(reply[0]);
     this.scanned += scanCount;
     return { db, list: reply[1], slots, scope: this.#scope };

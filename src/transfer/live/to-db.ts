@@ -6,7 +6,8 @@ import { minBy } from '../../core/collections.ts';
 import { counted } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
 import type { Selection } from '../../core/selection.ts';
-import { formatAddress } from '../../protocol/text/addresses.ts';
+import { say, type Text } from '../../core/text.ts';
+import { mention } from '../../protocol/text/addresses.ts';
 import type { DatabaseKeys } from '../../protocol/text/info.ts';
 import { lackingDatabases } from '../../survey/databases.ts';
 import { sumByDatabase } from './from-db.ts';
@@ -20,7 +21,7 @@ const toTakeAll = asAlternative(
 /** Returns a refusal that advises the same command with other database numbers. */
 export function otherDatabase(
   code: 'usage' | 'unsafe',
-  message: string,
+  message: Text,
   line: Omit<OtherLine, 'keepsConsent'>,
   otherwise: readonly Remedy[] = [],
 ): TribError {
@@ -68,7 +69,7 @@ export async function withSourceDatabase(
   const fromDb = chosen ?? likeliest?.[0] ?? ((await hasSame()) ? toDb : 0);
   for (const master of masters)
     if ((await lackingDatabases(master, [toDb])).length > 0)
-      throw otherDatabase('usage', `The target ${formatAddress(master.address)} has no database ${toDb}.`, {
+      throw otherDatabase('usage', say`The target ${mention(master.address)} has no database ${toDb}.`, {
         fromDb,
         toDb: 0,
         aim: 'To use its database 0',

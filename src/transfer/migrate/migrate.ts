@@ -7,11 +7,12 @@ import { type Command, NotNow, type Reply, ReplyError, refusal } from '../../cli
 import type { NodeClient } from '../../client/node-client.ts';
 import { isWaitedFor } from '../../client/waiting.ts';
 import type { Context } from '../../context/context.ts';
-import { advice, say, type Text } from '../../core/advice.ts';
+import { advice } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
 import { growing } from '../../core/poll.ts';
+import { say, type Text } from '../../core/text.ts';
 import { outOfMemory } from '../../guards/stops.ts';
-import { type Address, type Credentials, formatAddress } from '../../protocol/text/addresses.ts';
+import { type Address, type Credentials, mention } from '../../protocol/text/addresses.ts';
 import {
   failsForNow,
   isAccessDenied,
@@ -102,7 +103,7 @@ export function judgeMigrate(reply: Reply, source: Address, target: Address): Mi
   if (isBusyKeyError(text)) return 'busy';
   if (failsForNow(text)) throw new NotNow(text, { cause: new ReplyError(replyOfTarget(text)) });
   if (isAccessDenied(text) && replyOfTarget(text) !== text) {
-    throw new TribError('auth', `${formatAddress(target)} refused the keys sent by MIGRATE: ${text}`, {
+    throw new TribError('auth', say`${mention(target)} refused the keys sent by MIGRATE: ${text}`, {
       hint: 'Source and target must accept the same user and password, and the user needs the permission to run RESTORE.',
     });
   }
@@ -114,7 +115,7 @@ export function judgeMigrate(reply: Reply, source: Address, target: Address): Mi
  * The hint for a failure that has lasted. It blames the path to the target only if MIGRATE has failed on
  * that.
  */
-export function whatToCheck({ cause }: Error, ifBroken: string): Text {
+export function whatToCheck({ cause }: Error, ifBroken: Text): Text {
   if (cause instanceof ReplyError && isBroken(cause)) return ifBroken;
   return say`Run ${advice`trib check`} to see which node does not serve, and why.`;
 }
@@ -124,12 +125,12 @@ export function cannotSend(
   source: Address,
   target: Address,
   waitedMs: number,
-  reason: string,
+  reason: Text,
   hint: Text,
 ): TribError {
-  const [from, to] = [source, target].map(formatAddress);
+  const [from, to] = [mention(source), mention(target)];
   const waited = Math.round(waitedMs / 1000);
-  return new TribError('timeout', `${from} could not send keys to ${to} for ${waited} s: ${reason}`, {
+  return new TribError('timeout', say`${from} could not send keys to ${to} for ${waited} s: ${reason}`, {
     hint,
   });
 }

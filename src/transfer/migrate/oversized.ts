@@ -1,9 +1,11 @@
 /** Names a key that its target refuses because of its size, if the preflight could not find it. */
+
 import type { NodeClient } from '../../client/node-client.ts';
 import { byteCount } from '../../core/byte-count.ts';
 import { TribError } from '../../core/errors.ts';
 import { escapeKey } from '../../core/escape.ts';
-import { formatAddress } from '../../protocol/text/addresses.ts';
+import { say } from '../../core/text.ts';
+import { mention } from '../../protocol/text/addresses.ts';
 import { isBulkTooLong, requestLimitSettings, requestLimits } from '../../protocol/text/request-limit.ts';
 import { askSettings } from '../../survey/ask-settings.ts';
 
@@ -28,11 +30,15 @@ export async function refuseOversized(
         settings === undefined || largest.bytes > bytes ? [setting] : [],
       );
   if (exceeded.length === 0) return;
-  const [name, limit] = [formatAddress(target.address), exceeded.join(' or ')];
+  const [name, limit] = [mention(target.address), exceeded.join(' or ')];
   const size = largest.bytes > 0 ? ` (${byteCount(largest.bytes)})` : ' or another of its batch';
   const verb = settings === undefined && !isBulkTooLong(failure) ? 'probably exceeds' : 'exceeds';
-  throw new TribError('unsafe', `The key "${escapeKey(largest.key)}"${size} ${verb} ${limit} of ${name}.`, {
-    reason: 'incompatible',
-    hint: `Raise ${limit} on ${name} and its replicas before you continue.`,
-  });
+  throw new TribError(
+    'unsafe',
+    say`The key "${escapeKey(largest.key)}"${size} ${verb} ${limit} of ${name}.`,
+    {
+      reason: 'incompatible',
+      hint: say`Raise ${limit} on ${name} and its replicas before you continue.`,
+    },
+  );
 }

@@ -3,8 +3,9 @@
 import type { NodeClient } from '../../client/node-client.ts';
 import type { Peer } from '../../client/peer.ts';
 import type { ClientPool } from '../../client/pool.ts';
+import { say, type Text } from '../../core/text.ts';
 import { LAST_SHARED_VERSION, REDIS_8_VERSION, VALKEY_RDB_VERSION } from '../../protocol/rdb/version.ts';
-import { formatAddress } from '../../protocol/text/addresses.ts';
+import { mention } from '../../protocol/text/addresses.ts';
 import type { InfoFields } from '../../protocol/text/info.ts';
 import { isNewerThanKnown, rdbVersionOf } from '../../protocol/text/releases.ts';
 import { brandedVersion, serverHas, versionOf } from '../../protocol/text/server-replies.ts';
@@ -13,7 +14,7 @@ import { askWrittenVersion } from './format.ts';
 export interface ServerFormat<Node = Peer> {
   readonly node: Node;
   /** "127.0.0.1:7000 (Redis 7.0.15)" */
-  readonly name: string;
+  readonly name: Text;
   /** Newest payload version that RESTORE accepts. */
   readonly payloadVersion: number;
   readonly convertsFormats: boolean;
@@ -29,7 +30,7 @@ export async function formatsOf<Node extends Peer>(
       const info = await pool.at(node).info('server');
       return {
         node,
-        name: `${formatAddress(node.address)} (${brandedVersion(info)})`,
+        name: say`${mention(node.address)} (${brandedVersion(info)})`,
         payloadVersion: await askNewestVersion(pool.at(node), info),
         convertsFormats: serverHas(info, 'converts-formats'),
       };

@@ -1,9 +1,10 @@
 /** Words what happens to compaction rules that a copy cannot keep. Pure. */
 
-import { type Hint, joinText, orWithFlag, type Text } from '../../core/advice.ts';
+import { type Hint, orWithFlag } from '../../core/advice.ts';
 import { counted } from '../../core/counted.ts';
 import { escapeKeyFully } from '../../core/escape.ts';
 import { keyLines } from '../../core/key-lines.ts';
+import { joinText, type Text } from '../../core/text.ts';
 import {
   aggregationOf,
   type CompactionRule,

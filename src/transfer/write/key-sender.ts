@@ -14,10 +14,11 @@ import {
 } from '../../client/command.ts';
 import type { Peer } from '../../client/peer.ts';
 import type { StepContext } from '../../context/context.ts';
-import { advice, say } from '../../core/advice.ts';
+import { advice } from '../../core/advice.ts';
 import { allEnded } from '../../core/all-ended.ts';
 import { Interrupted, TribError } from '../../core/errors.ts';
 import { type Attempt, poll } from '../../core/poll.ts';
+import { say } from '../../core/text.ts';
 import { outOfMemory } from '../../guards/stops.ts';
 import { hasEitherForm, withLengthForm } from '../../protocol/rdb/back-lengths.ts';
 import { unlessMalformed } from '../../protocol/rdb/malformed.ts';

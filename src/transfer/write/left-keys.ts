@@ -1,6 +1,8 @@
 /** Counts the keys that a restore or import leaves out for one reason, and keeps the first names. Pure. */
+
 import { TribError } from '../../core/errors.ts';
 import { keyLines } from '../../core/key-lines.ts';
+import type { Text } from '../../core/text.ts';
 
 /** Every key of a large cluster can conflict, and so many names fit neither into a Map nor into JSON. */
 const maxCharacters = 100_000_000;
@@ -35,7 +37,7 @@ export class LeftKeys {
   }
 
   /** Lists the keys for a message, under a heading that ends with `text`. */
-  lines(text: string): string[] {
+  lines(text: string): Text[] {
     if (this.count === 0) return [];
     const names = Array.from(this.#replies, ([name, reply]) => (reply ? `${name}: ${reply}` : name));
     return [`*** ${this.count} key(s) ${text}`, ...keyLines(names, this.count)];

@@ -8,12 +8,12 @@ import {
   type Hint,
   hintText,
   orWithFlag,
-  say,
   withFlag,
 } from '../../../src/core/advice.ts';
 import { nextCommands } from '../../../src/core/next.ts';
 import { remediesFor, rendered } from '../../../src/core/render.ts';
 import { hideSecrets } from '../../../src/core/secrets.ts';
+import { say, type Text } from '../../../src/core/text.ts';
 
 const [boolean, option] = [{ type: 'boolean' }, { type: 'option' }];
 const ownFlags: Record<string, { type: string; helpValue?: string }> = {
@@ -81,7 +81,7 @@ describe('The next command after advice to add a flag', () => {
 });
 
 describe('Advice to add a flag under trib --cluster', () => {
-  const textOf = (text: string, flag: string) =>
+  const textOf = (text: Text, flag: string) =>
     rendered(hintText(remediesFor(readerOf(sidesOf('reshard a:1', true)), withFlag(text, flag))));
 
   it('gets the whole command if redis-cli lacks that flag', () => {
@@ -98,7 +98,14 @@ describe('Advice to add a flag under trib --cluster', () => {
   );
 
   it('names the option if redis-cli has one', () => {
-    expect(textOf('Add --replace.', '--replace')).toBe('Add --cluster-replace.');
-    expect(textOf('Add --tls.', '--tls')).toBe('Add --tls.');
+    expect(textOf(say`Add --replace.`, '--replace')).toBe('Add --cluster-replace.');
+    expect(textOf(say`Add --tls.`, '--tls')).toBe('Add --tls.');
+  });
+
+  it('leaves a flag in foreign text as it is', () => {
+    const key = '--replace';
+    expect(textOf(say`The key ${key} exists. Add --replace.`, '--replace')).toBe(
+      'The key --replace exists. Add --cluster-replace.',
+    );
   });
 });

@@ -8,9 +8,10 @@ import type { Session } from '../../../src/cli/session.ts';
 import { shortenLists, withShortLists } from '../../../src/cli/views/long-lists.ts';
 import { paintFor, signsFor } from '../../../src/cli/views/style.ts';
 import { Progress } from '../../../src/cli/views/terminal/progress.ts';
-import { advice, asState, joinText, ownLines, say } from '../../../src/core/advice.ts';
+import { advice, asState } from '../../../src/core/advice.ts';
 import { keyLines } from '../../../src/core/key-lines.ts';
 import { rendered } from '../../../src/core/render.ts';
+import { joinText, ownLines, say } from '../../../src/core/text.ts';
 import { Observed } from '../../../src/engine/outcome/observed.ts';
 import type { TribEvent } from '../../../src/events/events.ts';
 import type { TargetFailure } from '../../../src/losses/judge/verdict.ts';
@@ -18,6 +19,7 @@ import { inWords } from '../../../src/losses/words/failures.ts';
 import { refTo } from '../../../src/plan/steps/step-kind.ts';
 import { formatRanges, nameSlots, SlotSet } from '../../../src/protocol/slots/slot-set.ts';
 import { clusterOf, threeMasters } from '../../helpers/fakes/views.ts';
+import { plain } from '../../helpers/programs/plain.ts';
 
 const screen = { width: 80, paint: paintFor(false, false, {}) };
 const state = 'Safe.';
@@ -142,23 +144,26 @@ describe('an ending', () => {
 
   it('repeats a loss that an earlier run has reported', () => {
     const lost = { is: 'lost', cause: 'target-failed', slots: [], keys: 7, checked: [] } as const;
-    expect(observing({ ...sound, earlierFailures: [lost] }).dataState(undefined, 'checked').summary).toMatch(
-      /^Unknown. An earlier run reported 7 keys lost. This run has not checked/,
-    );
+    expect(
+      plain(observing({ ...sound, earlierFailures: [lost] }).dataState(undefined, 'checked').summary),
+    ).toMatch(/^Unknown. An earlier run reported 7 keys lost. This run has not checked/);
   });
 });
 
 describe('a long list', () => {
   it('of slots becomes its bounds, and goes to a file', () => {
-    const text = `Open: ${nameSlots(scattered)}.`;
+    const text = say`Open: ${nameSlots(scattered)}.`;
     const [short, file = ''] = rendered(withShortLists(text, undefined)).split('\nFull text: ');
-    expect([short, readFileSync(file, 'utf8')]).toEqual(['Open: slots 0,2,4 and 1997 more.', `${text}\n`]);
+    expect([short, readFileSync(file, 'utf8')]).toEqual([
+      'Open: slots 0,2,4 and 1997 more.',
+      `${rendered(text)}\n`,
+    ]);
   });
 
   it('of keys takes one line of a terminal, and stays as it is in a pipe', () => {
     const text = joinText(['Keys:', ...keyLines(['first', 'second', 'third'], 60)]);
     expect(rendered(shortenLists(text, 32))).toBe('Keys:\n    first, second and 58 more');
-    expect(withShortLists(text, undefined)).toEqual(text);
+    expect(plain(withShortLists(text, undefined))).toEqual(text);
   });
 
   it('is not found in a short one, or in the name of a key', () => {
@@ -166,7 +171,7 @@ describe('a long list', () => {
       'Slots 1,3,5,7 have:',
       ...keyLines([` ${formatRanges(scattered.ranges(), ',')}`]),
     ]);
-    expect(withShortLists(text, undefined)).toEqual(text);
+    expect(plain(withShortLists(text, undefined))).toEqual(text);
   });
 });
 
@@ -181,5 +186,7 @@ it('The progress line names the masters of a move that stands still', () => {
   } as unknown as TribEvent);
   expect(progress.standstill).toBeUndefined();
   nowMs = 4000;
-  expect(progress.standstill).toBe('Waiting for 127.0.0.1:7001 to send keys to 127.0.0.1:7002 (4.0 s)');
+  expect(plain(progress.standstill)).toBe(
+    'Waiting for 127.0.0.1:7001 to send keys to 127.0.0.1:7002 (4.0 s)',
+  );
 });

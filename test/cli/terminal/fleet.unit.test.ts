@@ -9,13 +9,16 @@ import { infoLines, nodesLines } from '../../../src/cli/views/terminal/nodes.ts'
 import { findProblems } from '../../../src/cluster/findings/health.ts';
 import type { NodeView, Topology } from '../../../src/cluster/model/topology.ts';
 import { plainText, rendered } from '../../../src/core/render.ts';
+import { say } from '../../../src/core/text.ts';
 import { risksOf } from '../../../src/operations/del-node/plan.ts';
 import { draw } from '../../../src/operations/watch/draw.ts';
 import { stateLine } from '../../../src/operations/watch/json-line.ts';
 import { nextState, type WatchState } from '../../../src/operations/watch/sampling/state.ts';
+import { mention } from '../../../src/protocol/text/addresses.ts';
 import { podsOfLastZone, sixtyPods } from '../../helpers/fakes/sixty-pods.ts';
 import { clusterOf, idOf } from '../../helpers/fakes/views.ts';
 import { sampleAt } from '../../helpers/fakes/watch-samples.ts';
+import { plain } from '../../helpers/programs/plain.ts';
 
 const healthy = sixtyPods();
 const lostZone = sixtyPods({ dead: podsOfLastZone });
@@ -113,9 +116,9 @@ it('check does not advise starting a pod that has returned with a new ID', () =>
   expect(first?.remedies?.map(({ text }) => rendered(text))).toEqual([
     expect.stringContaining('Remove its old ID'),
   ]);
-  expect(risksOf([{ kind: 'forget', id: idOf(58), name: '', nodes: [] }], { ...topology, nodes })).toEqual(
-    [],
-  );
+  expect(
+    plain(risksOf([{ kind: 'forget', id: idOf(58), name: '', nodes: [] }], { ...topology, nodes })),
+  ).toEqual([]);
 });
 
 it('check fits if ten pods have returned empty', () => {
@@ -136,7 +139,7 @@ it('check fits if ten pods have returned empty', () => {
     terminalFor(found),
   );
   expect(lines.length).toBeLessThan(24);
-  expect(lines.at(-1)).toContain('--failed');
+  expect(plain(lines.at(-1))).toContain('--failed');
 });
 
 describe('watch', () => {
@@ -174,7 +177,8 @@ describe('watch', () => {
   });
 
   it('shows both names of an event', () => {
-    const events = [{ unixMs: 0, message: 'Slots are moving from 10.244.0.100:7000 to 10.244.2.129:7029.' }];
+    const message = say`Slots are moving from ${mention('10.244.0.100:7000')} to ${mention('10.244.2.129:7029')}.`;
+    const events = [{ unixMs: 0, message }];
     expect(screenOf({ ...stateOf(healthy), events } as unknown as WatchState).join()).toContain(
       'checkout-redis-cluster-29.',
     );

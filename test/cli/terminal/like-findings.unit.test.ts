@@ -120,7 +120,7 @@ it('gives each cause of a refusal its steps, and merges only for terminals', () 
 
 it('counts the nodes that a wait lacks, each once', () => {
   const lines = summarizeMissing(['ok', 'converged', 'replicas'], withoutHosts([1]), new Map());
-  expect(lines.map((line) => line.split(':')[0])).toEqual([
+  expect(lines.map((line) => rendered(line).split(':')[0])).toEqual([
     '4 masters do not answer',
     '4 replicas do not answer',
     '4 replicas are not up to date',

@@ -9,10 +9,11 @@ import { planLines } from '../../../src/cli/views/terminal/plans.ts';
 import { Progress } from '../../../src/cli/views/terminal/progress.ts';
 import { endingOf } from '../../../src/cli/views/terminal/reports.ts';
 import { paragraph } from '../../../src/cli/views/terminal/text.ts';
-import { advice, say, type Text } from '../../../src/core/advice.ts';
+import { advice } from '../../../src/core/advice.ts';
 import { systemClock } from '../../../src/core/clock.ts';
 import { wholeHint } from '../../../src/core/errors.ts';
 import { asLines, plainText } from '../../../src/core/render.ts';
+import { say, type Text } from '../../../src/core/text.ts';
 import type { Finished } from '../../../src/events/events.ts';
 import { output as delNodeOutput } from '../../../src/operations/del-node/lines.ts';
 import { planDelNode } from '../../../src/operations/del-node/plan.ts';
@@ -20,6 +21,7 @@ import { output as failoverOutput } from '../../../src/operations/failover/lines
 import { output as fixOutput } from '../../../src/operations/fix/lines.ts';
 import { defaultMoveOptions, plainPlan } from '../../../src/plan/plan.ts';
 import { clusterOf, idOf, threeMasters, topologyOf, viewOf } from '../../helpers/fakes/views.ts';
+import { plain } from '../../helpers/programs/plain.ts';
 
 const written: string[] = [];
 const session = {
@@ -54,7 +56,7 @@ describe('lines on a terminal', () => {
   it('show the backlog of a sync that has no lag yet', () => {
     const counts = { written: 70, deleted: 0, total: 50, onSource: 50, waiting: 9, refused: 0, lagMs: null };
     const line = new Progress(session, () => 0).saw({ type: 'sync-progress', phase: 'copying', ...counts });
-    expect(line).toBe('Copying, 70 keys copied, 9 changes waiting');
+    expect(plain(line)).toBe('Copying, 70 keys copied, 9 changes waiting');
   });
 
   it('say why a sync waits, until it advances', () => {
@@ -68,8 +70,8 @@ describe('lines on a terminal', () => {
       node: { host: '127.0.0.1', port: 7000 },
       reason: 'waiting for a replica',
     });
-    expect(lineAt(1200)).toBe('Following, lag 1.2 s: waiting for a replica');
-    expect(lineAt(100)).toBe('Following, lag 0.1 s, 7 keys copied');
+    expect(plain(lineAt(1200))).toBe('Following, lag 1.2 s: waiting for a replica');
+    expect(plain(lineAt(100))).toBe('Following, lag 0.1 s, 7 keys copied');
   });
 
   it('say that trib gives way, as long as it does', () => {
@@ -82,7 +84,7 @@ describe('lines on a terminal', () => {
       });
       return progress.saw({ type: 'progress', of: 'restore', unit: 'keys', done: 5, total: 10 });
     };
-    expect([lineWith(7000), lineWith()]).toEqual([
+    expect(plain([lineWith(7000), lineWith()])).toEqual([
       expect.stringMatching(/5 keys {2}throttled$/),
       expect.stringMatching(/5 keys$/),
     ]);
@@ -112,9 +114,11 @@ describe('lines on a terminal', () => {
   it('do not call a cluster repaired that still has problems', () => {
     const fix: Finished = { ...finished, operation: 'fix', tookMs: 1000 };
     const plan = plainPlan('fix', { host: 'a', port: 1 }, [{ kind: 'wait-serving', nodes: [] }]);
-    expect(endingOf(fixOutput, fix)).toBe('There was nothing to repair; checked in 1.0 s');
-    expect(endingOf(fixOutput, fix, plan)).toBe('Repaired the cluster in 1.0 s');
-    expect(endingOf(fixOutput, { ...fix, ok: false }, plan)).toBe('Repaired what was possible in 1.0 s');
+    expect(plain(endingOf(fixOutput, fix))).toBe('There was nothing to repair; checked in 1.0 s');
+    expect(plain(endingOf(fixOutput, fix, plan))).toBe('Repaired the cluster in 1.0 s');
+    expect(plain(endingOf(fixOutput, { ...fix, ok: false }, plan))).toBe(
+      'Repaired what was possible in 1.0 s',
+    );
   });
 
   it.each([80, 40])('stay whole in a script or a sentence, at %i columns', (width) => {

@@ -26,6 +26,7 @@ import type { Facts } from '../../../src/preflight/facts.ts';
 import { promotionRule } from '../../../src/preflight/promotion.ts';
 import { sixtyPods } from '../../helpers/fakes/sixty-pods.ts';
 import { clusterOf, idOf, threeMasters } from '../../helpers/fakes/views.ts';
+import { plain } from '../../helpers/programs/plain.ts';
 
 const cost = { of: 'move', keys: 1484, bytes: 710_000, durationMs: 900 } as const;
 const replicas = [1, 2, 3].map((master) => ({ number: master + 3, replicaOf: master }));
@@ -153,7 +154,7 @@ it.each([
 it('names every node in a pipe with --verbose', () => {
   const verbose = { isTerminal: false, commandLog: {} } as Session;
   const drain = planDrain(thirty, { nodeId: idOf(3), options });
-  const text = JSON.stringify(preflightNotes(preflightOf(drain, thirty), true, verbose));
+  const text = JSON.stringify(plain(preflightNotes(preflightOf(drain, thirty), true, verbose)));
   expect(text.match(/Memory of/g)).toHaveLength(29);
   expect(text).toMatch(/BGSAVE on (?:[\d.:]+, ){28}/);
 });

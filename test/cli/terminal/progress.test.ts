@@ -1,11 +1,14 @@
 /** The progress line, fed with the events of simulated runs. */
+
 import { expect, it } from 'vitest';
 import type { Session } from '../../../src/cli/session.ts';
 import { plainPaint, signsFor } from '../../../src/cli/views/style.ts';
 import { Progress, waitingLine } from '../../../src/cli/views/terminal/progress.ts';
+import { rendered } from '../../../src/core/render.ts';
 import type { TribEvent } from '../../../src/events/events.ts';
 import { loadDataset, makeDataset } from '../../helpers/data/dataset.ts';
 import { fillSlots } from '../../helpers/data/filled-slots.ts';
+import { plain } from '../../helpers/programs/plain.ts';
 import { trib } from '../../helpers/programs/run.ts';
 import { startTrib } from '../../helpers/programs/running-program.ts';
 import { until } from '../../helpers/servers/servers.ts';
@@ -29,7 +32,9 @@ it.each(['migrate', 'atomic'])('counts all sources from the start, and never fal
     { isTerminal: true, width: 80, paint: plainPaint, signs: signsFor({}) } as Session,
     () => 0,
   );
-  const lines = eventsIn(stdout).flatMap((event) => progress.saw(event) ?? []);
+  const lines = eventsIn(stdout)
+    .flatMap((event) => progress.saw(event) ?? [])
+    .map(rendered);
   const percents = lines.map((line) => Number(/(\d+)%/.exec(line)?.[1]));
   expect(percents).toEqual(percents.toSorted((one, other) => one - other));
   for (const line of lines.slice(0, -1)) {
@@ -50,6 +55,8 @@ it('says what it waits for while a target fails over', async () => {
   const lines = eventsIn(running.stdout).flatMap((event) =>
     event.type === 'retrying' ? waitingLine(event) : [],
   );
-  expect(lines).toContain(`Waiting for ${live.addresses[1]} to answer, or for its replica to take over`);
+  expect(plain(lines)).toContain(
+    `Waiting for ${live.addresses[1]} to answer, or for its replica to take over`,
+  );
   expect(lines.join()).not.toMatch(/IOERR|refused/);
 });

@@ -1,4 +1,5 @@
 /** Wordings that were once misleading, and the notes that tell how far a run is. */
+
 import { expect, it } from 'vitest';
 import { withPasswords } from '../../../src/cli/endings/continuation.ts';
 import type { Session } from '../../../src/cli/session.ts';
@@ -9,6 +10,7 @@ import { nameOfRef } from '../../../src/plan/steps/step-kind.ts';
 import { listRanges } from '../../../src/protocol/slots/slot-set.ts';
 import { remedyForFormat } from '../../../src/transfer/readable/remedy.ts';
 import { fillSlots } from '../../helpers/data/filled-slots.ts';
+import { plain } from '../../helpers/programs/plain.ts';
 import { trib } from '../../helpers/programs/run.ts';
 import { simulated } from '../../sim/world/vitest.ts';
 import { moveWords, start } from '../busy-masters.shared.ts';
@@ -28,18 +30,18 @@ it.each([
   ['typed', 'To continue, set REDISCLI_AUTH and run'],
   ['environment', 'To continue'],
 ])('The advice for a password that was %s is "%s"', (password, words) => {
-  expect(withPasswords('To continue', { sides: { cluster: { password } } } as Session)).toBe(words);
+  expect(plain(withPasswords('To continue', { sides: { cluster: { password } } } as Session))).toBe(words);
 });
 
 it('A move to an older release is told about sync', () => {
   const info = (version: string) => new Map([['redis_version', version]]);
-  expect(remedyForFormat('b:1', info('8.2.0'), info('7.2.0'))).toMatch(/upgrade b:1 first.*trib sync/);
+  expect(plain(remedyForFormat('b:1', info('8.2.0'), info('7.2.0')))).toMatch(/upgrade b:1 first.*trib sync/);
 });
 
 it('A sync says that it waits for the snapshot', () => {
   const session = { isTerminal: true, width: 80, paint: plainPaint, signs: signsFor({}) } as Session;
   const event = { type: 'sync-progress', written: 24, total: 50_387, awaitsSnapshot: true } as TribEvent;
-  expect(new Progress(session, () => 0).saw(event)).toBe("Waiting for the source's snapshot");
+  expect(plain(new Progress(session, () => 0).saw(event))).toBe("Waiting for the source's snapshot");
 });
 
 it.each([

@@ -1,4 +1,5 @@
 /** Checks which addresses and ports trib derives from settings and views, and which it reports. */
+
 import { describe, expect, it } from 'vitest';
 import { dataPortOf, type Network, networkOf } from '../../../src/cluster/addresses/endpoints.ts';
 import {
@@ -12,6 +13,7 @@ import type { Topology } from '../../../src/cluster/model/topology.ts';
 import { readdressSteps } from '../../../src/plan/steps/readdress.ts';
 import { shownProblems } from '../../helpers/fakes/shown-problems.ts';
 import { clusterOf, threeAndThree, threeMasters, topologyOf, viewOf } from '../../helpers/fakes/views.ts';
+import { plain } from '../../helpers/programs/plain.ts';
 
 const settingsOf = (text: string) =>
   new Map(text.split(', ').map((pair) => pair.split(' ') as [string, string]));
@@ -33,12 +35,14 @@ describe('Paths between servers', () => {
   it('need tls-replication to equal tls-cluster only before Redis 7.2', () => {
     const end = endOf('port 1, tls-port 2, tls-cluster yes');
     expect(replicationFault(end, end)).toBeUndefined();
-    expect(replicationFault({ ...end, knowsOnePort: true }, end)?.remedy).toContain('tls-replication yes');
+    expect(plain(replicationFault({ ...end, knowsOnePort: true }, end)?.remedy)).toContain(
+      'tls-replication yes',
+    );
   });
 
   it('need the same tls-cluster on both ends of a move', () => {
     const ports = 'port 1, tls-port 2';
-    expect(migrateFault(endOf(ports), endOf(`${ports}, tls-cluster yes`))?.remedy).toContain(
+    expect(plain(migrateFault(endOf(ports), endOf(`${ports}, tls-cluster yes`))?.remedy)).toContain(
       'same tls-cluster',
     );
   });
@@ -49,7 +53,7 @@ describe('Paths between servers', () => {
         { name: 'A', network: { ...endOf(settings).network, boundIps: ['10.8.0.1', '10.9.0.1'] } },
         givenIp,
       );
-    expect(faultOf('port 1', '10.9.0.1')?.cause).toContain('from 10.8.0.1');
+    expect(plain(faultOf('port 1', '10.9.0.1')?.cause)).toContain('from 10.8.0.1');
     expect(faultOf('port 1', '10.8.0.1')).toBeUndefined();
     expect(faultOf('port 1, bind-source-addr ', '10.9.0.1')).toBeUndefined();
   });

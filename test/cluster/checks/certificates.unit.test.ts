@@ -2,6 +2,7 @@ import { expect, it } from 'vitest';
 import { findExpiringCertificates } from '../../../src/cluster/checks/certificates.ts';
 import { shownFinding } from '../../../src/events/shown-events.ts';
 import { clusterOf, threeMasters } from '../../helpers/fakes/views.ts';
+import { plain } from '../../helpers/programs/plain.ts';
 
 const dayMs = 24 * 3600 * 1000;
 
@@ -24,7 +25,7 @@ it.each([
   const topology = clusterOf(threeMasters);
   const certificate = { fromMs: (left - lifetime) * dayMs, untilMs: left * dayMs };
   const nodes = topology.nodes.map((node) => ({ ...node, view: node.view && { ...node.view, certificate } }));
-  expect(findExpiringCertificates({ ...topology, nodes }, 0).map((finding) => finding.message)).toEqual(
-    message === undefined ? [] : [expect.stringContaining(message)],
-  );
+  expect(
+    plain(findExpiringCertificates({ ...topology, nodes }, 0).map((finding) => finding.message)),
+  ).toEqual(message === undefined ? [] : [expect.stringContaining(message)]);
 });

@@ -1,8 +1,10 @@
 import { describe, expect, it } from 'vitest';
 import { findProblems } from '../../../src/cluster/findings/health.ts';
+import { rendered } from '../../../src/core/render.ts';
 import { maskedSettingsOf, usersOf } from '../../../src/survey/settings.ts';
 import { passwordRule } from '../../../src/survey/setups.ts';
 import { threeMasters, topologyOf, viewOf } from '../../helpers/fakes/views.ts';
+import { plain } from '../../helpers/programs/plain.ts';
 
 /** Findings for three masters with these settings, without the one about missing replicas. */
 function found(...settings: readonly (Readonly<Record<string, string>> | undefined)[]): string[] {
@@ -12,7 +14,7 @@ function found(...settings: readonly (Readonly<Record<string, string>> | undefin
   });
   return findProblems(topologyOf(views))
     .filter(({ kind }) => kind === 'configuration-drift')
-    .map(({ message }) => message);
+    .map(({ message }) => rendered(message));
 }
 
 describe('findDrift', () => {
@@ -47,7 +49,7 @@ it('Different versions cause a note', () => {
   const views = threeMasters.map(({ number }) =>
     viewOf(number, threeMasters, { version: number === 3 ? '7.2.4' : '7.0.15' }),
   );
-  expect(findProblems(topologyOf(views))).toContainEqual(
+  expect(plain(findProblems(topologyOf(views)))).toContainEqual(
     expect.objectContaining({
       severity: 'note',
       message:
@@ -66,6 +68,6 @@ it.each([
   const users = usersOf([Buffer.from(`user default on ${passwordRule('nëw')} ~* +@all`)]);
   const views = threeMasters.map(({ number }) => ({ ...viewOf(number, threeMasters), settings, users }));
   expect(
-    findProblems(topologyOf(views)).filter(({ message }) => message.includes('masterauth')),
+    findProblems(topologyOf(views)).filter(({ message }) => rendered(message).includes('masterauth')),
   ).toHaveLength(count);
 });

@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
 import { findProblems } from '../../../src/cluster/findings/health.ts';
+import { rendered } from '../../../src/core/render.ts';
 import { threeAndThree, topologyOf, type ViewOptions, viewOf } from '../../helpers/fakes/views.ts';
 
 const usual = {
@@ -20,7 +21,7 @@ function found(replicas: readonly ViewOptions[], changes: Record<string, string>
     }),
   );
   return findProblems(topologyOf(views)).flatMap(({ kind, message }) =>
-    kind === 'no-automatic-failover' ? message : [],
+    kind === 'no-automatic-failover' ? rendered(message) : [],
   );
 }
 

@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { findProblems } from '../../../src/cluster/findings/health.ts';
 import type { Topology } from '../../../src/cluster/model/topology.ts';
+import { rendered } from '../../../src/core/render.ts';
 import {
   clusterOf,
   idOf,
@@ -9,8 +10,10 @@ import {
   topologyOf,
   viewOf,
 } from '../../helpers/fakes/views.ts';
+import { plain } from '../../helpers/programs/plain.ts';
 
-const messages = (topology: Topology): string[] => findProblems(topology).map(({ message }) => message);
+const messages = (topology: Topology): string[] =>
+  findProblems(topology).map(({ message }) => rendered(message));
 
 /** Three masters and three replicas on the given hosts, in the order of their numbers. */
 function onHosts(...hosts: readonly string[]): Topology {
@@ -77,7 +80,12 @@ describe('findRisks', () => {
     );
     const [found, ...others] = findProblems(topologyOf(views));
     expect(others).toEqual([]);
-    expect(found).toMatchObject({ kind: 'replica-behind', severity: 'warning', message, nodes: [idOf(5)] });
+    expect(plain(found)).toMatchObject({
+      kind: 'replica-behind',
+      severity: 'warning',
+      message,
+      nodes: [idOf(5)],
+    });
   });
 
   it('reports a replica that is still synchronizing', () => {

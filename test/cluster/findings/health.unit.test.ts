@@ -17,6 +17,7 @@ import {
   type ViewOptions,
   viewOf,
 } from '../../helpers/fakes/views.ts';
+import { plain } from '../../helpers/programs/plain.ts';
 
 function only(topology: Topology, kind: Finding['kind']): ShownFinding {
   const found = shownProblems(topology).filter((finding) => finding.kind === kind);
@@ -44,7 +45,7 @@ describe('findProblems', () => {
       member.number === 2 ? { ...member, slots: `5461-10922 [7-<-${idOf(1)}]` } : member,
     );
     const found = findProblems(clusterOf(both)).filter(({ kind }) => kind === 'open-slots');
-    expect(found.map(({ message }) => message)).toEqual([
+    expect(plain(found.map(({ message }) => message))).toEqual([
       'Node 127.0.0.1:7001 has slots in migrating state 7,9.',
       'Node 127.0.0.1:7002 has slots in importing state 7.',
     ]);

@@ -2,6 +2,10 @@ import { describe, expect, it } from 'vitest';
 import { ShownNames } from '../../../src/cli/views/shown-names.ts';
 import { cutName } from '../../../src/cli/views/terminal/columns.ts';
 import { nodesCalled, shortNames } from '../../../src/cluster/model/node-names.ts';
+import { advice } from '../../../src/core/advice.ts';
+import { rendered } from '../../../src/core/render.ts';
+import { say } from '../../../src/core/text.ts';
+import { mention } from '../../../src/protocol/text/addresses.ts';
 import { threeMasters, topologyOf, viewOf } from '../../helpers/fakes/views.ts';
 
 /** "hostname[:port]", with the IDs db0, db1 and so on. */
@@ -55,20 +59,27 @@ describe('names on a terminal', () => {
   const names = new ShownNames();
   names.learn({ nodes: nodesOf('r-0.svc', 'r-1.svc', 'r-2.svc', 'r-2.svc') });
 
-  it('replace addresses, except in commands, quotations and longer words', () => {
-    const kept = '`trib check 10.0.0.0:6379` "10.0.0.0:6379" 110.0.0.0:6379 lock:10.0.0.0:6379';
-    expect(names.inText(`10.0.0.0:6379, 10.0.0.1:6379: ${kept}`)).toBe(`r-0, r-1: ${kept}`);
+  it('replace mentions, but no address in a command or in foreign text', () => {
+    const [address, other] = ['10.0.0.0:6379', '10.0.0.1:6379'];
+    const text = say`${mention(address)}, ${mention(other)}: ${advice`trib check ${address}`} has the key ${address}`;
+    expect(rendered(names.inText(text))).toBe(
+      'r-0, r-1: `trib check 10.0.0.0:6379` has the key 10.0.0.0:6379',
+    );
   });
 
   it('keep the address once in a problem, and always for namesakes', () => {
-    expect(names.inText(names.inProblem('10.0.0.0:6379 is down. Start 10.0.0.0:6379.'))).toBe(
-      'r-0 (10.0.0.0:6379) is down. Start r-0.',
-    );
-    expect(names.inText(names.inText('10.0.0.3:6379'))).toBe('r-2 (10.0.0.3:6379)');
+    expect(
+      rendered(
+        names.inText(
+          names.inProblem(say`${mention('10.0.0.0:6379')} is down. Start ${mention('10.0.0.0:6379')}.`),
+        ),
+      ),
+    ).toBe('r-0 (10.0.0.0:6379) is down. Start r-0.');
+    expect(rendered(names.inText(names.inText(mention('10.0.0.3:6379'))))).toBe('r-2 (10.0.0.3:6379)');
   });
 
   it('show the address of each node that shares its name', () => {
-    expect(names.inText('10.0.0.2:6379 and 10.0.0.3:6379')).toBe(
+    expect(rendered(names.inText(say`${mention('10.0.0.2:6379')} and ${mention('10.0.0.3:6379')}`))).toBe(
       'r-2 (10.0.0.2:6379) and r-2 (10.0.0.3:6379)',
     );
   });
@@ -76,35 +87,47 @@ describe('names on a terminal', () => {
   it('keep the addresses in a problem of two nodes, but not of three', () => {
     const own = new ShownNames();
     own.learn({ nodes: nodesOf('r-0.svc', 'r-1.svc', 'r-2.svc') });
-    expect(own.inProblem('10.0.0.0:6379, 10.0.0.1:6379')).toBe('r-0 (10.0.0.0:6379), r-1 (10.0.0.1:6379)');
-    expect(own.inProblem('10.0.0.0:6379, 10.0.0.1:6379, 10.0.0.2:6379')).toBe('r-0, r-1, r-2');
+    expect(rendered(own.inProblem(say`${mention('10.0.0.0:6379')}, ${mention('10.0.0.1:6379')}`))).toBe(
+      'r-0 (10.0.0.0:6379), r-1 (10.0.0.1:6379)',
+    );
+    expect(
+      rendered(
+        own.inProblem(
+          say`${mention('10.0.0.0:6379')}, ${mention('10.0.0.1:6379')}, ${mention('10.0.0.2:6379')}`,
+        ),
+      ),
+    ).toBe('r-0, r-1, r-2');
   });
 
   it('do not replace an address that nodes with different names share', () => {
     const own = new ShownNames();
     const address = { host: '10.0.0.9', port: 6379 };
     own.learn({ nodes: nodesOf('r-0.svc', 'r-1.svc').map((node) => ({ ...node, address })) });
-    expect(own.inText('10.0.0.9:6379')).toBe('10.0.0.9:6379');
+    expect(rendered(own.inText(mention('10.0.0.9:6379')))).toBe('10.0.0.9:6379');
   });
 
   it('are dropped when the nodes no longer announce them', () => {
     const own = new ShownNames();
     own.learn({ nodes: nodesOf('r-0.svc', 'r-1.svc') });
     own.learn({ nodes: nodesOf('', '') });
-    expect(own.inText('10.0.0.0:6379')).toBe('10.0.0.0:6379');
+    expect(rendered(own.inText(mention('10.0.0.0:6379')))).toBe('10.0.0.0:6379');
   });
 
   it('stay with an old ID that has lost its address', () => {
     const own = new ShownNames();
     own.learn({ nodes: nodesOf('r-0.svc:0', 'r-1.svc') });
-    expect(own.inText('Node db000000... is gone.')).toBe('Node r-0 (db000000...) is gone.');
+    expect(rendered(own.inText(say`Node ${mention('db000000...')} is gone.`))).toBe(
+      'Node r-0 (db000000...) is gone.',
+    );
   });
 
   it('are short for a pod that has returned empty', () => {
     const own = new ShownNames();
     const outsiders = [{ id: 'new', hostname: 'r-0.svc', address: { host: 'r-0.svc', port: 6379 } }];
     own.learn({ nodes: nodesOf('r-0.svc', 'r-1.svc'), outsiders });
-    expect(own.inProblem('r-0.svc:6379 is not a member.')).toBe('r-0 (new ID) is not a member.');
+    expect(rendered(own.inProblem(say`${mention('r-0.svc:6379')} is not a member.`))).toBe(
+      'r-0 (new ID) is not a member.',
+    );
   });
 
   it('are not marked as new at the address of a member', () => {
@@ -112,14 +135,14 @@ describe('names on a terminal', () => {
     const address = { host: 'r-0.svc', port: 6379 };
     const nodes = nodesOf('r-0.svc', 'r-1.svc').map((node, at) => (at === 0 ? { ...node, address } : node));
     own.learn({ nodes, outsiders: [{ id: 'new', hostname: 'r-0.svc', address }] });
-    expect(own.inText('r-0.svc:6379')).toBe('r-0');
+    expect(rendered(own.inText(mention('r-0.svc:6379')))).toBe('r-0');
   });
 
   it('are not given to a new node on a host with several members', () => {
     const own = new ShownNames();
     const outsiders = [{ id: 'new', hostname: 'x.lan', address: { host: 'x.lan', port: 3 } }];
     own.learn({ nodes: nodesOf('x.lan:1', 'x.lan:2'), outsiders });
-    expect(own.inText('x.lan:3')).toBe('x.lan:3');
+    expect(rendered(own.inText(say`x.lan:3`))).toBe('x.lan:3');
   });
 
   it('keep their number and port when they are cut', () => {

@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { type Condition, goalsOf, missingFor } from '../../../src/cluster/model/readiness.ts';
 import type { Topology } from '../../../src/cluster/model/topology.ts';
+import { rendered } from '../../../src/core/render.ts';
 import {
   clusterOf,
   type Member,
@@ -9,9 +10,10 @@ import {
   topologyOf,
   viewOf,
 } from '../../helpers/fakes/views.ts';
+import { plain } from '../../helpers/programs/plain.ts';
 
 const missing = (condition: Condition, topology: Topology): string[] =>
-  missingFor(condition, topology, goalsOf(topology));
+  missingFor(condition, topology, goalsOf(topology)).map(rendered);
 
 describe('missingFor', () => {
   const withoutFourth = threeAndThree.filter(({ number }) => number !== 4);
@@ -121,7 +123,7 @@ describe('missingFor', () => {
         ),
       );
     const goals = goalsOf(at(1000, 0));
-    expect(missingFor('replicas', at(1500, 990), goals)).toContain(
+    expect(plain(missingFor('replicas', at(1500, 990), goals))).toContain(
       'replica 127.0.0.1:7004 is not up to date: it is 10 bytes behind',
     );
     expect(missingFor('replicas', at(9000, 1000), goals)).toEqual([]);

@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
 import { findProblems } from '../../../src/cluster/findings/health.ts';
+import { rendered } from '../../../src/core/render.ts';
 import { clusterOf, threeMasters } from '../../helpers/fakes/views.ts';
 
 it.each([
@@ -10,5 +11,7 @@ it.each([
   const found = findProblems(clusterOf(threeMasters, { version })).filter(
     ({ kind }) => kind === 'untested-version',
   );
-  expect(found.map(({ severity, message }) => `${severity}: ${message.split(':')[0]}`)).toEqual(notes);
+  expect(found.map(({ severity, message }) => `${severity}: ${rendered(message).split(':')[0]}`)).toEqual(
+    notes,
+  );
 });

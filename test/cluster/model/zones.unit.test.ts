@@ -1,4 +1,5 @@
 /** Matches the entries of a list of zones with nodes. */
+
 import { describe, expect, it } from 'vitest';
 import { withViews } from '../../../src/cluster/model/merge.ts';
 import { type ClusterNode, viewsOf } from '../../../src/cluster/model/topology.ts';
@@ -6,6 +7,7 @@ import { placerFor, requireZones, withZones, zoneWarnings } from '../../../src/c
 import { placeOf } from '../../../src/cluster/placement/master-spread.ts';
 import { parseAddress } from '../../../src/protocol/text/addresses.ts';
 import { clusterOf, threeMasters, viewOf } from '../../helpers/fakes/views.ts';
+import { plain } from '../../helpers/programs/plain.ts';
 
 const listOf = (zones: Record<string, string>) => ({
   file: 'z.yaml',
@@ -35,7 +37,7 @@ describe('listed zones', () => {
       ...node,
       view: viewOf(at + 1, threeMasters, { zone: 'x' }),
     }));
-    expect(zoneWarnings(nodes, ofFirst)).toEqual([
+    expect(plain(zoneWarnings(nodes, ofFirst))).toEqual([
       '127.0.0.1:7001 reports zone x, but trib uses a from z.yaml.',
     ]);
   });
@@ -48,7 +50,7 @@ describe('listed zones', () => {
     const zones = listOf({ '127.0.0.1:7001': one, '127.0.0.1:7002': other, '127.0.0.1:7003': other });
     const { nodes } = withZones(topology, zones);
     expect(new Set(nodes.map((node) => placeOf(node, 'zone'))).size).toBe(1);
-    expect(zoneWarnings(nodes, zones)).toEqual([expect.stringContaining(`"${one}" and "${other}".`)]);
+    expect(plain(zoneWarnings(nodes, zones))).toEqual([expect.stringContaining(`"${one}" and "${other}".`)]);
   });
 
   it('do not conflict with another spelling that a server reports', () => {

@@ -3,7 +3,7 @@ import { remedyLines } from '../../../src/cli/views/check-lines.ts';
 import { findProblems } from '../../../src/cluster/findings/health.ts';
 import type { Refusal } from '../../../src/cluster/model/topology.ts';
 import { outlookOf } from '../../../src/cluster/outages/outlook.ts';
-import { plainText } from '../../../src/core/render.ts';
+import { plainText, rendered } from '../../../src/core/render.ts';
 import { shownFinding } from '../../../src/events/shown-events.ts';
 import {
   idOf,
@@ -13,6 +13,7 @@ import {
   topologyOf,
   viewOf,
 } from '../../helpers/fakes/views.ts';
+import { plain } from '../../helpers/programs/plain.ts';
 
 interface Scene {
   readonly members?: readonly Member[];
@@ -84,7 +85,7 @@ it.each<[string, string, Scene]>([
   ['no', 'All slots are served', { silent: [6] }],
 ])('advises no forced repair if the outlook is %s: %s', (heals, words, scene) => {
   const { outlook, advice } = checked(scene);
-  expect(outlook).toMatchObject({ heals, message: expect.stringContaining(words) });
+  expect(plain(outlook)).toMatchObject({ heals, message: expect.stringContaining(words) });
   expect(advice).not.toContain('--fix-with-unreachable-masters');
 });
 
@@ -99,7 +100,7 @@ it.each<[string, string, Scene]>([
   ['unknown', 'overdue', { downSeconds: 60, listed: { flags: 'fail' } }],
 ])('promises no election, and advises a repair, if the outlook is %s: %s', (heals, words, scene) => {
   const { outlook, advice } = checked(scene);
-  expect(outlook).toMatchObject({ heals, message: expect.stringContaining(words) });
+  expect(plain(outlook)).toMatchObject({ heals, message: expect.stringContaining(words) });
   expect(advice).toContain('--fix-with-unreachable-masters');
 });
 
@@ -120,6 +121,6 @@ it('gives a command once that promotes two replicas', () => {
 it('shortens scattered slots in messages, but not in the data', () => {
   const scattered = Array.from({ length: 500 }, (_, index) => 11_000 + 2 * index).join(' ');
   const { findings } = checked({ members: withSlots(3, scattered) });
-  expect(findings.filter(({ message }) => /[\d,-]{77}/.test(message))).toEqual([]);
+  expect(findings.filter(({ message }) => /[\d,-]{77}/.test(rendered(message)))).toEqual([]);
   expect(findings.find(({ kind }) => kind === 'master-unavailable')?.slots).toHaveLength(500);
 });

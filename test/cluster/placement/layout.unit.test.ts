@@ -9,6 +9,7 @@ import {
 } from '../../../src/cluster/placement/layout.ts';
 import { fc, forAll } from '../../helpers/data/for-all.ts';
 import { expectThrown } from '../../helpers/programs/events-of.ts';
+import { plain } from '../../helpers/programs/plain.ts';
 
 type Short = Partial<Omit<LayoutNode, 'address' | 'replicaOf'>> & {
   readonly host?: string;
@@ -58,7 +59,7 @@ describe('layOut', () => {
 
   it('warns about replicas next to their masters', () => {
     const together = layoutOf([{ zone: 'a' }, { zone: 'a', of: 1 }, { host: 'x' }, { host: 'x', of: 3 }]);
-    expect(placementWarnings(layOut(together, absent))).toEqual([
+    expect(plain(placementWarnings(layOut(together, absent)))).toEqual([
       'h2:2 is in the zone of its master h1:1, a.',
       'x:4 is on the host of its master x:3.',
     ]);

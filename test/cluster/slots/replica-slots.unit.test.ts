@@ -5,6 +5,7 @@ import { planFix } from '../../../src/operations/fix/plan.ts';
 import { refuseNewMembers } from '../../../src/plan/obstacles.ts';
 import { defaultMoveOptions, describeStep } from '../../../src/plan/plan.ts';
 import { clusterOf, idOf, type Member, threeAndThree } from '../../helpers/fakes/views.ts';
+import { plain } from '../../helpers/programs/plain.ts';
 
 /** The cluster with other slots for some members, in the format of CLUSTER NODES. */
 function withSlots(slots: Readonly<Record<number, string>>): Member[] {
@@ -32,7 +33,7 @@ describe('Open slots of replicas', () => {
     expect(() => refuseNewMembers(cluster, 'adding a node')).not.toThrow();
     const request = { searchOwners: false, withUnreachable: false, options: defaultMoveOptions };
     const { steps } = planFix(cluster, { keys: new Map() }, request);
-    expect(steps.map(describeStep)[0]).toBe(
+    expect(plain(steps.map(describeStep)[0])).toBe(
       'close slots 7,9 on replica 127.0.0.1:7005, as on its master 127.0.0.1:7002',
     );
   });

@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { Topology } from '../../../src/cluster/model/topology.ts';
 import type { Layout, LayoutNode } from '../../../src/cluster/placement/layout.ts';
+import { rendered } from '../../../src/core/render.ts';
 import { planApplyLayout } from '../../../src/operations/topology/plan.ts';
 import { compareLayout } from '../../../src/operations/topology/plan-differences.ts';
 import type { Found } from '../../../src/operations/topology/plan-roster.ts';
@@ -69,7 +70,10 @@ const replicas: Wish[] = [
 const steps = (wishes: readonly Wish[], found: ReturnType<typeof foundWith>, prune = false): string[] => {
   const plan = planApplyLayout(found, { layout: layoutOf(wishes), prune, options: defaultMoveOptions });
   expect(parsePlan(serialisePlan(plan))).toEqual(plan);
-  return plan.steps.map(describeStep).filter((step) => !step.startsWith('wait until all'));
+  return plan.steps
+    .map(describeStep)
+    .map(rendered)
+    .filter((step) => !step.startsWith('wait until all'));
 };
 const differences = (wishes: readonly Wish[], found: Found): string[] =>
   compareLayout(layoutOf(wishes), found).differences.map(({ kind, node }) => `${kind} ${node.port - 7000}`);

@@ -1,4 +1,5 @@
 /** What `create` says about nodes that are in use, and when `--if-not-exists` accepts their cluster. */
+
 import { describe, expect, it } from 'vitest';
 import { answeringNodes, type NodeView, type Topology } from '../../../src/cluster/model/topology.ts';
 import { nothingChanged } from '../../../src/core/advice.ts';
@@ -23,6 +24,7 @@ import {
   topologyOf,
   viewOf,
 } from '../../helpers/fakes/views.ts';
+import { plain } from '../../helpers/programs/plain.ts';
 import { healthy, nodeOf, sixAnd, withDead, withOpenSlot, withSilent, withView } from './refusals.shared.ts';
 
 const request: CreateRequest = { replicas: 0, waitServing: false, serveAtOnce: true };
@@ -236,7 +238,9 @@ describe('create --if-not-exists', () => {
   });
 
   const lacks = (cluster: Topology, options: Partial<CreateRequest> = {}): string[] =>
-    whyNotReady(cluster.nodes, cluster, { replicas: 1, waitServing: false, ...options }).map(short);
+    whyNotReady(cluster.nodes, cluster, { replicas: 1, waitServing: false, ...options })
+      .map(rendered)
+      .map(short);
 
   it('waits for a node that refuses clients, unless it is not to wait', () => {
     const down = withView(healthy, 2, { state: 'fail' });
@@ -268,7 +272,7 @@ describe('create --if-not-exists', () => {
   it('is not ready while the nodes form two clusters, even if the named ones agree', () => {
     const others = threeMasters.map((one) => ({ ...one, number: one.number + 3 }));
     const cluster = topologyOf([...met(threeMasters, 9), ...met(others, 9)]);
-    expect(whyNotReady([nodeOf(cluster, 1)], cluster, { replicas: 0, waitServing: false })).toEqual([
+    expect(plain(whyNotReady([nodeOf(cluster, 1)], cluster, { replicas: 0, waitServing: false }))).toEqual([
       expect.stringMatching(/clusters.*[^.]$/),
     ]);
   });

@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { Topology } from '../../../src/cluster/model/topology.ts';
 import { seededRandom } from '../../../src/core/random.ts';
+import { rendered } from '../../../src/core/render.ts';
 import {
   type CreateRequest,
   planCreate,
@@ -13,6 +14,7 @@ import { stepsOf } from '../../../src/plan/steps/kinds.ts';
 import { ref } from '../../helpers/fakes/plans.ts';
 import { type Member, topologyOf, type ViewOptions, viewOf } from '../../helpers/fakes/views.ts';
 import { expectThrown } from '../../helpers/programs/events-of.ts';
+import { plain } from '../../helpers/programs/plain.ts';
 
 /** Nodes that do not know each other. */
 function apart(members: readonly Member[], options: ViewOptions = {}): Topology {
@@ -26,7 +28,13 @@ const plan = (topology: Topology, wanted = request) => planCreate(topology, want
 
 describe('planCreate', () => {
   it('consists of steps that an operator recognises', () => {
-    expect(plan(apart(fresh(6))).steps.map(describeStep)).toEqual([
+    expect(
+      plain(
+        plan(apart(fresh(6)))
+          .steps.map(describeStep)
+          .map(rendered),
+      ),
+    ).toEqual([
       'assign slots 0-5460 to 127.0.0.1:7001',
       'assign slots 5461-10922 to 127.0.0.1:7002',
       'assign slots 10923-16383 to 127.0.0.1:7003',
@@ -63,7 +71,9 @@ describe('planCreate', () => {
 
   it('allows one or two masters if requested', () => {
     const few = plan(apart(fresh(2)), { replicas: 1, waitServing: false, allowFewMasters: true });
-    expect(few.steps.map(describeStep).slice(0, 1)).toEqual(['assign slots 0-16383 to 127.0.0.1:7001']);
+    expect(plain(few.steps.map(describeStep).map(rendered).slice(0, 1))).toEqual([
+      'assign slots 0-16383 to 127.0.0.1:7001',
+    ]);
     expect(() => plan(apart(fresh(2)), { replicas: 2, waitServing: false, allowFewMasters: true })).toThrow(
       expect.objectContaining({ code: 'usage', message: '2 replicas per master need more than 2 nodes.' }),
     );
@@ -76,16 +86,17 @@ describe('planCreateAs', () => {
     const masters = topology.nodes.map((node, index) => ({ node, weight: weights[index] ?? 1 }));
     return planCreateAs(topology, masters, [], { replicas: 0, waitServing: false, allowFewMasters })
       .steps.map(describeStep)
+      .map(rendered)
       .filter((step) => step.startsWith('assign'));
   };
 
   it('distributes slots by weight, in order, and none for weight 0', () => {
-    expect(made([1, 1, 1])).toEqual([
+    expect(plain(made([1, 1, 1]))).toEqual([
       'assign slots 0-5460 to 127.0.0.1:7001',
       'assign slots 5461-10922 to 127.0.0.1:7002',
       'assign slots 10923-16383 to 127.0.0.1:7003',
     ]);
-    expect(made([2, 1, 0, 1])).toEqual([
+    expect(plain(made([2, 1, 0, 1]))).toEqual([
       'assign slots 0-8191 to 127.0.0.1:7001',
       'assign slots 8192-12287 to 127.0.0.1:7002',
       'assign slots 12288-16383 to 127.0.0.1:7004',

@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { type SlotFacts, unreadablePair } from '../../../src/cluster/slots/slot-facts.ts';
 import type { TribError } from '../../../src/core/errors.ts';
+import { rendered } from '../../../src/core/render.ts';
 import { type FixRequest, planFix } from '../../../src/operations/fix/plan.ts';
 import { whyStale } from '../../../src/plan/assess.ts';
 import { defaultMoveOptions, describeStep } from '../../../src/plan/plan.ts';
@@ -14,6 +15,7 @@ import {
   topologyOf,
   viewOf,
 } from '../../helpers/fakes/views.ts';
+import { plain } from '../../helpers/programs/plain.ts';
 
 const request: FixRequest = { searchOwners: false, withUnreachable: false, options: defaultMoveOptions };
 
@@ -44,7 +46,7 @@ function words(members: readonly Member[], facts: SlotFacts, options: Partial<Fi
   expect(parsePlan(serialisePlan(plan))).toEqual(plan);
   expect(whyStale(plan, clusterOf(members))).toEqual([]);
   return plan.steps
-    .map((step) => describeStep(step).replaceAll('127.0.0.1:700', 'N'))
+    .map((step) => rendered(describeStep(step)).replaceAll('127.0.0.1:700', 'N'))
     .filter((text) => !text.startsWith('wait'));
 }
 
@@ -211,7 +213,7 @@ describe('Unreachable masters', () => {
   it('are replaced by their replicas if requested, or lose their slots if they have none', () => {
     const wanted = { ...request, withUnreachable: true };
     const promoted = planFix(silent(threeAndThree, 3), factsOf(), wanted);
-    expect(promoted.steps.map(describeStep)[0]).toBe(
+    expect(plain(promoted.steps.map(describeStep)[0])).toBe(
       'promote 127.0.0.1:7006 to replace its master 127.0.0.1:7003 (takeover)',
     );
     const { steps } = planFix(silent(threeMasters, 3), factsOf(), wanted);

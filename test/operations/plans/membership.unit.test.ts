@@ -25,6 +25,7 @@ import {
   topologyOf,
   viewOf,
 } from '../../helpers/fakes/views.ts';
+import { plain } from '../../helpers/programs/plain.ts';
 
 const options = defaultMoveOptions;
 const newcomer = (member: Member = { number: 9, epoch: 0 }, keyCount = 0, libraries = 0) => {
@@ -34,7 +35,7 @@ const newcomer = (member: Member = { number: 9, epoch: 0 }, keyCount = 0, librar
   return { node, libraries };
 };
 const inWords = (plan: Plan): string[] =>
-  plan.steps.map((step) => describeStep(step).replaceAll('127.0.0.1:', ''));
+  plan.steps.map((step) => rendered(describeStep(step)).replaceAll('127.0.0.1:', ''));
 const codeOf = (work: () => unknown): string => {
   try {
     work();
@@ -244,7 +245,7 @@ describe('planAddNode', () => {
     const plan = planAddNode(topology, newcomer(), { as: 'replica', masterId: idOf(1) });
     expect(whyStale(plan, beside(topology, { number: 9, epoch: 0 }))).toEqual([]);
     expect(whyStale(plan, clusterOf([...threeMasters, { number: 9, replicaOf: 1 }]))).toEqual([]);
-    expect(whyStale(plan, topology)[0]).toContain('no longer answers at 127.0.0.1:7009');
+    expect(plain(whyStale(plan, topology)[0])).toContain('no longer answers at 127.0.0.1:7009');
     expect(
       whyStale(plan, beside(topology, { number: 9 }, { keyCount: 4 }))
         .map(rendered)
@@ -298,7 +299,7 @@ describe('planReplaceNode', () => {
     });
 
     it('warns of the files of the dead node', () => {
-      expect(output.terminal?.preview?.(replace(topology, 4), topology)).toMatchObject({
+      expect(plain(output.terminal?.preview?.(replace(topology, 4), topology))).toMatchObject({
         warnings: [expect.stringContaining('Delete its nodes.conf')],
       });
     });

@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { Topology } from '../../../src/cluster/model/topology.ts';
+import { rendered } from '../../../src/core/render.ts';
 import {
   defaultThresholdPercent,
   planRebalance,
@@ -49,7 +50,7 @@ const request = ({
 });
 const plan = (topology: Topology, wishes: Wishes = {}, loads?: SlotLoads): RebalancePlan =>
   planRebalance(topology, request(wishes), loads);
-const words = (made: RebalancePlan): string[] => made.steps.map(describeStep);
+const words = (made: RebalancePlan): string[] => made.steps.map(describeStep).map(rendered);
 const movesOf = (made: RebalancePlan): MoveSlots[] => made.steps.filter((step) => step.kind === 'move-slots');
 
 /** Slots of each node before and after, by ID. */

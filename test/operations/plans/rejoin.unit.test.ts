@@ -1,4 +1,5 @@
 /** What the unattended `create --rejoin` plans when all nodes have returned at new addresses. */
+
 import { describe, expect, it } from 'vitest';
 import { missingFor } from '../../../src/cluster/model/readiness.ts';
 import type { ClusterNode } from '../../../src/cluster/model/topology.ts';
@@ -22,6 +23,7 @@ import {
   viewOf,
 } from '../../helpers/fakes/views.ts';
 import { expectThrown } from '../../helpers/programs/events-of.ts';
+import { plain } from '../../helpers/programs/plain.ts';
 
 function moved(self: number, members: readonly Member[], options: ViewOptions = {}) {
   const seen = members.map(
@@ -88,7 +90,7 @@ describe.each([
 
   it('is a loss in the plan of fix', () => {
     const plan = plainPlan('fix', topology.seed, recoverySteps(topology, planRecovery(topology)));
-    expect(findDataLoss(plan, topology).map(({ ahead }) => ahead?.message)).toEqual([
+    expect(plain(findDataLoss(plan, topology).map(({ ahead }) => ahead?.message))).toEqual([
       expect.stringContaining(said),
     ]);
   });
@@ -186,9 +188,9 @@ it('points a connected replica away from the former address of its master, and d
       }),
     );
   const [right, wrong] = [copying('127.0.0.1'), copying('10.0.0.9')];
-  expect([planReconnect(right), missingFor('replicas', right)]).toEqual([undefined, []]);
+  expect(plain([planReconnect(right), missingFor('replicas', right)])).toEqual([undefined, []]);
   expect(planReconnect(wrong)?.steps).toMatchObject([{ kind: 'reconnect' }]);
-  expect(missingFor('replicas', wrong)).toEqual([expect.stringContaining('a former address')]);
+  expect(plain(missingFor('replicas', wrong))).toEqual([expect.stringContaining('a former address')]);
 });
 
 it.each([

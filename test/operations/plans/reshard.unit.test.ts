@@ -21,6 +21,7 @@ import {
   topologyOf,
   viewOf,
 } from '../../helpers/fakes/views.ts';
+import { plain } from '../../helpers/programs/plain.ts';
 import { request } from './reshard.shared.ts';
 
 const steps = (topology: Topology, wanted: ReshardRequest) =>
@@ -42,7 +43,7 @@ function uneven(open = 0): Topology {
 
 describe('planReshard', () => {
   it('takes slots from each source in proportion, the largest source first, lowest slots first', () => {
-    expect(steps(clusterOf(threeAndThree), request(1, 1000))).toEqual([
+    expect(plain(steps(clusterOf(threeAndThree), request(1, 1000)))).toEqual([
       'move slots 5461-5960 from 127.0.0.1:7002 to 127.0.0.1:7001',
       'move slots 10923-11422 from 127.0.0.1:7003 to 127.0.0.1:7001',
       'wait until all 6 nodes agree about slots',
@@ -77,7 +78,7 @@ describe('planReshard', () => {
   });
 
   it('takes slots only from the named sources, each counted once', () => {
-    expect(steps(clusterOf(threeMasters), request(1, 10, [3, 3]))[0]).toBe(
+    expect(plain(steps(clusterOf(threeMasters), request(1, 10, [3, 3]))[0])).toBe(
       'move slots 10923-10932 from 127.0.0.1:7003 to 127.0.0.1:7001',
     );
   });
@@ -119,12 +120,12 @@ describe('planReshard', () => {
     const foreign = open(`5461-10922 [9000->-${idOf(3)}]`);
     expect(() => planReshard(foreign, request(1, 10))).toThrow(expect.objectContaining({ code: 'unsafe' }));
     const ours = open(`5461-10922 [9000->-${idOf(1)}]`);
-    expect(steps(ours, request(1, 3, [2]))[0]).toBe(
+    expect(plain(steps(ours, request(1, 3, [2]))[0])).toBe(
       'move slots 5461-5462,9000 from 127.0.0.1:7002 to 127.0.0.1:7001',
     );
     // Open slots are completed, even if fewer slots are requested.
     const several = open(`5461-10922 [9000->-${idOf(1)}] [9001->-${idOf(1)}]`);
-    expect(steps(several, request(1, 1, [2]))[0]).toContain('9000-9001');
+    expect(plain(steps(several, request(1, 1, [2]))[0])).toContain('9000-9001');
   });
 
   it('ignores unreachable replicas and masters without slots', () => {
@@ -134,7 +135,7 @@ describe('planReshard', () => {
     ];
     const views = members.filter(({ number }) => number !== 6).map(({ number }) => viewOf(number, members));
     const topology = topologyOf(views, [{ address: { host: '127.0.0.1', port: 7006 }, reason: 'away' }]);
-    expect(steps(topology, request(1, 10)).at(-1)).toBe('wait until all 5 nodes agree about slots');
+    expect(plain(steps(topology, request(1, 10)).at(-1))).toBe('wait until all 5 nodes agree about slots');
   });
 });
 

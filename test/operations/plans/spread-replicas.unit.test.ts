@@ -9,6 +9,7 @@ import {
 import { spreadingMoves } from '../../../src/cluster/placement/replica-spread.ts';
 import { sumOf } from '../../../src/core/collections.ts';
 import { seededRandom } from '../../../src/core/random.ts';
+import { rendered } from '../../../src/core/render.ts';
 import { limitsOfSpread, planSpreadReplicas } from '../../../src/operations/replicate/plan-spread.ts';
 import { newFollowers, withHeldFollowers } from '../../../src/plan/hold-followers.ts';
 import { mastersLeftAlone } from '../../../src/plan/replica-order.ts';
@@ -187,7 +188,7 @@ describe('spreading replicas', () => {
       { number: 7, replicaOf: 6 },
     ]);
     expect(moved(topology)).toEqual([]);
-    expect(limitsOfSpread(topology).join('\n')).toMatch(
+    expect(limitsOfSpread(topology).map(rendered).join('\n')).toMatch(
       /left out: .*7006.*7007\.\n.*keep their master: .*7005\.$/,
     );
     expect(summary(topology)).toContain('4 masters (1 without slots), 3 replicas');

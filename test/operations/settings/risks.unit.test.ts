@@ -1,8 +1,10 @@
 /** The risks of settings that are hard to bring about on real servers, and the names of secrets. */
+
 import { expect, it } from 'vitest';
 import type { Facts } from '../../../src/preflight/facts.ts';
 import { settingRule } from '../../../src/preflight/settings.ts';
 import { isSecretSetting } from '../../../src/protocol/text/directives.ts';
+import { plain } from '../../helpers/programs/plain.ts';
 
 it.each([
   ['protected-mode', 'yes', {}, 'refuse other hosts'],
@@ -28,7 +30,7 @@ it.each([
   };
   const setups = { step: { kind: 'set-config', name, value }, targets: [target] };
   const facts = { setups, plan: { options: {} }, topology: { nodes: [node] } } as unknown as Facts;
-  expect(settingRule.judge(facts)).toMatchObject([
+  expect(plain(settingRule.judge(facts))).toMatchObject([
     { outcome: 'refused', message: expect.stringContaining(text) },
   ]);
 });

@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { Topology } from '../../../src/cluster/model/topology.ts';
+import { rendered } from '../../../src/core/render.ts';
 import type { Sample } from '../../../src/operations/watch/sampling/sample.ts';
 import { nextState, type WatchState } from '../../../src/operations/watch/sampling/state.ts';
 import { clusterOf, idOf, type Member, threeAndThree, threeMasters } from '../../helpers/fakes/views.ts';
@@ -13,7 +14,7 @@ function stateAfter(...samples: readonly Sample[]): WatchState {
 }
 
 const node = ({ nodes }: WatchState, number: number) => nodes.find(({ id }) => id === idOf(number));
-const messages = ({ events }: WatchState): string[] => events.map(({ message }) => message);
+const messages = ({ events }: WatchState): string[] => events.map(({ message }) => rendered(message));
 const [a, b, c] = ['127.0.0.1:7001', '127.0.0.1:7002', '127.0.0.1:7004'];
 
 describe('nextState', () => {

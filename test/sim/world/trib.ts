@@ -5,6 +5,7 @@ import { Config } from '@oclif/core/config';
 import { RunRecord } from '../../../src/cli/endings/run-record.ts';
 import { commandOptions } from '../../../src/cli/oclif-config.ts';
 import type { DataState } from '../../../src/core/data-state.ts';
+import { rendered } from '../../../src/core/render.ts';
 import { Observed } from '../../../src/engine/outcome/observed.ts';
 import type { TribEvent } from '../../../src/events/events.ts';
 import { main } from '../../../src/main.ts';
@@ -36,7 +37,7 @@ const dataByProcess = new WeakMap<object, DataState>();
 const { dataState } = Observed.prototype;
 Observed.prototype.dataState = function (...args) {
   const data = dataState.apply(this, args);
-  dataByProcess.set(process, data);
+  dataByProcess.set(process, { ...data, summary: rendered(data.summary) });
   return data;
 };
 

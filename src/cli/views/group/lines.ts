@@ -1,6 +1,7 @@
 /** Lines about a group of Sentinels for pipes: the result of a check, and the table of nodes. */
-import { hintText, say, type Text } from '../../../core/advice.ts';
+import { hintText } from '../../../core/advice.ts';
 import { counted } from '../../../core/counted.ts';
+import { say, type Text } from '../../../core/text.ts';
 import type { GroupFinding } from '../../../sentinel/finding.ts';
 import {
   type Group,

@@ -4,12 +4,14 @@ import { slotOwners, type Topology } from '../../../cluster/model/topology.ts';
 import { groupBy, minBy } from '../../../core/collections.ts';
 import { counted } from '../../../core/counted.ts';
 import { span } from '../../../core/short-list.ts';
+import type { Text } from '../../../core/text.ts';
 import type { MoveSlots, Plan } from '../../../plan/plan.ts';
 import { predictRoles, rolesOf } from '../../../plan/predict-roles.ts';
 import { stepsOf } from '../../../plan/steps/kinds.ts';
 import { nameOfRef } from '../../../plan/steps/step-kind.ts';
 import { SLOT_COUNT } from '../../../protocol/slots/key-slot.ts';
 import { SlotSet } from '../../../protocol/slots/slot-set.ts';
+import { mention } from '../../../protocol/text/addresses.ts';
 import type { Session } from '../../session.ts';
 import type { MasterColumn, Preview } from '../output.ts';
 import { type MapSigns, mastersInMap, signsFor } from '../slot-map.ts';
@@ -83,8 +85,8 @@ function rowsOf(masters: readonly Master[], maxRows: number): Row[] {
   ];
 }
 
-function nameOf(row: Row): string {
-  if (row.length === 1) return row[0].name;
+function nameOf(row: Row): Text {
+  if (row.length === 1) return mention(row[0].name);
   return signOf(row[0]) === '' ? `${row.length} unchanged` : counted(row.length, 'other');
 }
 

@@ -2,19 +2,25 @@
 
 import CliTable from 'cli-table3';
 import { minBy } from '../../../core/collections.ts';
-import { escapeLineEnds } from '../../../core/escape.ts';
+import type { Text } from '../../../core/text.ts';
 import type { Session } from '../../session.ts';
+import { withShortNames } from '../shown-names.ts';
 import type { Colour } from '../style.ts';
 
 export interface Column {
   readonly head: string;
-  readonly cells: readonly string[];
+  readonly cells: readonly Text[];
   readonly align?: 'left' | 'right';
   readonly colour?: Colour | ((cell: string) => Colour | undefined);
   /** Hidden on a narrow terminal; the highest number first. */
   readonly spare?: number;
-  /** Its nodes are shown by name, and cut to fit. By default true for the usual heads of such columns. */
+  /** Its cells are names of nodes, which are cut to fit. By default true for the usual heads of such columns. */
   readonly hasNodes?: boolean;
+}
+
+/** A column whose cells have the words that the terminal shows. */
+interface ShownColumn extends Column {
+  readonly cells: readonly string[];
 }
 
 const gap = 2;
@@ -45,7 +51,7 @@ export function columns(given: readonly Column[], { width, paint, names }: Sessi
   for (const row of given[0]?.cells.keys() ?? []) {
     table.push(
       shown.map(({ cells, colour }) => {
-        const cell = escapeLineEnds(cells[row] ?? '');
+        const cell = cells[row] ?? '';
         const used = typeof colour === 'function' ? colour(cell) : colour;
         return used === undefined ? cell : paint(used, cell);
       }),
@@ -58,14 +64,14 @@ export function columns(given: readonly Column[], { width, paint, names }: Sessi
     .concat(hidden.length === 0 ? [] : paint('dim', footer));
 }
 
-function withNames(column: Column, names: Session['names']): Column {
-  if (!(column.hasNodes ?? nodeHeads.includes(column.head.toLowerCase()))) return column;
-  return { ...column, hasNodes: true, cells: column.cells.map((cell) => names?.inText(cell) ?? cell) };
+function withNames(column: Column, names: Session['names']): ShownColumn {
+  const { cells, head, hasNodes = nodeHeads.includes(head.toLowerCase()) } = column;
+  return { ...column, hasNodes, cells: cells.map((cell) => withShortNames(cell, names)) };
 }
 
 /** A row that wraps would split its numbers. */
-function withCutNames(given: readonly Column[], width: number): readonly Column[] {
-  const cutTo = (most: number, cut = cutName): Column[] =>
+function withCutNames(given: readonly ShownColumn[], width: number): readonly ShownColumn[] {
+  const cutTo = (most: number, cut = cutName): ShownColumn[] =>
     given.map((column) =>
       column.hasNodes ? { ...column, cells: column.cells.map((cell) => cut(cell, most)) } : column,
     );
@@ -109,11 +115,11 @@ export function cutName(name: string, most: number): string {
   return `${first.slice(0, room - tail)}...${first.slice(-tail)}${port}`;
 }
 
-function widthOfAll(given: readonly Column[]): number {
+function widthOfAll(given: readonly ShownColumn[]): number {
   return given.reduce((sum, column) => sum + gap + widthOf(column), -gap);
 }
 
-function fitting(given: readonly Column[], width: number): readonly Column[] {
+function fitting(given: readonly ShownColumn[], width: number): readonly ShownColumn[] {
   const spare = given.filter((column) => column.spare !== undefined);
   if (widthOfAll(given) <= width || spare.length === 0) return given;
   const last = spare.reduce((a, b) => ((b.spare ?? 0) > (a.spare ?? 0) ? b : a));
@@ -123,6 +129,6 @@ function fitting(given: readonly Column[], width: number): readonly Column[] {
   );
 }
 
-function widthOf({ head, cells }: Column): number {
+function widthOf({ head, cells }: ShownColumn): number {
   return Math.max(head.length, ...cells.map(({ length }) => length));
 }

@@ -1,7 +1,8 @@
 /** Shows a group of Sentinels on a terminal: its problems, its nodes, and a summary. */
 
-import { describeRemedy, type Text } from '../../../core/advice.ts';
+import { describeRemedy } from '../../../core/advice.ts';
 import { counted } from '../../../core/counted.ts';
+import type { Text } from '../../../core/text.ts';
 import type { GroupFinding } from '../../../sentinel/finding.ts';
 import type { Group } from '../../../sentinel/group.ts';
 import type { Session } from '../../session.ts';

@@ -6,10 +6,12 @@ import { mastersOf, nameOfId, type Topology } from '../../../cluster/model/topol
 import { totalKeys } from '../../../cluster/outages/copies.ts';
 import { countServedSlots, describeImpact } from '../../../cluster/outages/impact.ts';
 import { outlookOf } from '../../../cluster/outages/outlook.ts';
-import { adviceKey, describeRemedy, say, type Text } from '../../../core/advice.ts';
+import { adviceKey, describeRemedy } from '../../../core/advice.ts';
 import { counted } from '../../../core/counted.ts';
 import { shortList } from '../../../core/short-list.ts';
+import { say, type Text } from '../../../core/text.ts';
 import { SLOT_COUNT } from '../../../protocol/slots/key-slot.ts';
+import { mention } from '../../../protocol/text/addresses.ts';
 import type { Session } from '../../session.ts';
 import { markColours, marked } from '../marks.ts';
 import { type Checked, type Problem, problemLines, problemsOf, stepLines } from './problems.ts';
@@ -68,10 +70,12 @@ function nextLines(
   const main = steps.findIndex(({ action }) => action !== 'list' && action !== 'save');
   const shown = withRest || main === -1 ? steps : steps.slice(0, main + 1);
   if (shown.length === 0) return [];
-  const names = nodes.map((id) => nameOfId(topology, id));
-  const subject = merged ? `the ${merged.subject}${withRest ? ` (${shortList(names)})` : ''}` : names[0];
+  const names = nodes.map((id) => mention(nameOfId(topology, id)));
+  const subject = merged
+    ? say`the ${merged.subject}${withRest ? say` (${shortList(names)})` : ''}`
+    : names[0];
   return [
-    ...paragraph(subject ? `Next, for ${subject}:` : 'Next:', session, { colour: 'bold' }),
+    ...paragraph(subject ? say`Next, for ${subject}:` : 'Next:', session, { colour: 'bold' }),
     ...stepLines(shown.map(describeRemedy), session),
   ];
 }

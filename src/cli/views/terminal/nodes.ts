@@ -16,15 +16,17 @@ import { nameOfPlace } from '../../../cluster/placement/master-spread.ts';
 import { describeMigration, migrationsIn } from '../../../cluster/slots/migrations.ts';
 import { byteCount } from '../../../core/byte-count.ts';
 import { groupBy, minBy } from '../../../core/collections.ts';
+import { capital } from '../../../core/sentence.ts';
 import { shortList } from '../../../core/short-list.ts';
-import { formatAddress } from '../../../protocol/text/addresses.ts';
+import { distinctTexts, say, type Text } from '../../../core/text.ts';
+import { formatAddress, mention } from '../../../protocol/text/addresses.ts';
 import { nameOfServer } from '../../../protocol/text/server-replies.ts';
 import type { Session } from '../../session.ts';
 import { byMaster, stateOf } from '../node-table.ts';
 import type { Colour } from '../style.ts';
 import { type Column, columns } from './columns.ts';
 import { summary } from './health.ts';
-import { capital, notice, paragraph, shortRanges } from './text.ts';
+import { notice, paragraph, shortRanges } from './text.ts';
 
 /** Of a table, on a terminal of 24 rows. */
 const rowsOnScreen = 19;
@@ -45,7 +47,7 @@ export function nodeLines(
   const table: Column[] = [
     {
       head: 'node',
-      cells: cells((node) => `${isReplica(node) ? `${session.signs.branch} ` : ''}${nameOfNode(node)}`),
+      cells: nodes.map((node) => say`${isReplica(node) ? `${session.signs.branch} ` : ''}${mention(node)}`),
     },
     {
       head: 'address',
@@ -112,7 +114,7 @@ function uniformHeads(table: readonly Column[], nodes: readonly ClusterNode[]): 
   };
   return Object.entries(isHarmless).flatMap(([head, harmless]) => {
     const cells = table.find((column) => column.head === head)?.cells.filter((cell) => cell !== '') ?? [];
-    return harmless && cells.length > 1 && new Set(cells).size === 1 ? head : [];
+    return harmless && cells.length > 1 && distinctTexts(cells).length === 1 ? head : [];
   });
 }
 
@@ -146,7 +148,7 @@ export function infoLines(topology: Topology, session: Session, sort?: SortKey):
   return [
     ...columns(
       [
-        { head: 'master', cells: masters.map(nameOfNode) },
+        { head: 'master', cells: masters.map(mention) },
         { head: 'keys', cells: keys.map((count) => String(count ?? '?')), align: 'right' },
         { head: '', cells: keys.map(share), align: 'right', colour: 'dim' },
         { head: 'slots', cells: masters.map(({ slotCount }) => String(slotCount)), align: 'right' },
@@ -187,27 +189,27 @@ function highlights(
     ...troubled.flatMap(([state, nodes]) =>
       notice(
         'warning',
-        `${capital(state)}${sharedPlace(topology, nodes)}: ${shortList(nodes.map(nameOfNode))}`,
+        say`${capital(state)}${sharedPlace(topology, nodes)}: ${shortList(nodes.map(mention))}`,
         session,
       ),
     ),
   ];
 }
 
-function fullest(topology: Topology, key: Exclude<SortKey, 'name'>): string[] {
+function fullest(topology: Topology, key: Exclude<SortKey, 'name'>): Text[] {
   const masters = sortedNodes(topology, key).filter(
     (node) => node.role === 'master' && amountOf(node, key) !== undefined,
   );
-  const describe = (node: ClusterNode): string => {
+  const describe = (node: ClusterNode): Text => {
     const amount = amountOf(node, key) ?? 0;
     const ofLimit = shareOfLimit(node) === 0 ? '' : `, ${Math.round(100 * shareOfLimit(node))}% of its limit`;
-    return `${nameOfNode(node)} has ${key === 'memory' ? byteCount(amount) + ofLimit : amount}.`;
+    return say`${mention(node)} has ${key === 'memory' ? byteCount(amount) + ofLimit : amount}.`;
   };
   const [largest, tightest] = [masters[0], minBy(masters, (node) => -shareOfLimit(node))];
   return [
-    ...(largest ? [`Most ${key}: ${describe(largest)}`] : []),
+    ...(largest ? [say`Most ${key}: ${describe(largest)}`] : []),
     ...(tightest && tightest !== largest && key === 'memory'
-      ? [`Nearest to maxmemory: ${describe(tightest)}`]
+      ? [say`Nearest to maxmemory: ${describe(tightest)}`]
       : []),
   ];
 }

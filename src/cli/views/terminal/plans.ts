@@ -4,17 +4,20 @@ import { countSlots } from '../../../cluster/model/topology.ts';
 import { sumOf } from '../../../core/collections.ts';
 import { counted } from '../../../core/counted.ts';
 import { plainText } from '../../../core/render.ts';
+import { capital } from '../../../core/sentence.ts';
 import { shortList } from '../../../core/short-list.ts';
+import { say, type Text } from '../../../core/text.ts';
 import { describeStep, nameOfRef, type Step } from '../../../plan/plan.ts';
 import { countMovedSlots } from '../../../plan/slots-of-plan.ts';
 import { stepsOf } from '../../../plan/steps/kinds.ts';
+import { mention } from '../../../protocol/text/addresses.ts';
 import { hasOwnScreens, type Session } from '../../session.ts';
 import { shortenLists } from '../long-lists.ts';
 import type { EventOf, Preview } from '../output.ts';
 import { keysOf, timeOf } from '../safety-notes.ts';
 import { beforeAndAfter } from './before-and-after.ts';
 import { columns } from './columns.ts';
-import { capital, notice, paragraph } from './text.ts';
+import { notice, paragraph } from './text.ts';
 
 /** Steps that only prepare others or wait. Hidden, since they need no decision. */
 const quietSteps: ReadonlySet<Step['kind']> = new Set<Step['kind']>([
@@ -34,8 +37,8 @@ type Planned = Pick<EventOf<'planned'>, 'plan' | 'topology' | 'cost'>;
 
 /** A plan as its parts are shown. */
 interface Layout {
-  readonly heading: string;
-  readonly changes: readonly string[];
+  readonly heading: Text;
+  readonly changes: readonly Text[];
   readonly table: readonly string[];
   readonly notes?: readonly string[];
 }
@@ -70,7 +73,7 @@ function layoutOf(planned: Planned, preview: Preview, session: Session): Layout 
     const { notes = [] } = preview;
     const keys = cost?.of === 'move' && cost.keys > 0 ? ` with ${keysOf(cost)}` : '';
     return {
-      heading: `${heading(`${counted(countMovedSlots(plan), 'slot')}${keys}`)}${keys && timeOf(cost)}`,
+      heading: say`${heading(`${counted(countMovedSlots(plan), 'slot')}${keys}`)}${keys && timeOf(cost)}`,
       changes: [...changes, ...stepTexts(steps.filter(({ kind }) => kind !== 'move-slots')), ...notes],
       notes: [],
       table: beforeAndAfter(plan, topology, preview.beforeAndAfter, session),
@@ -84,7 +87,7 @@ function layoutOf(planned: Planned, preview: Preview, session: Session): Layout 
 }
 
 /** Many moves in a row are shown as one. Every other step keeps its line and its place. */
-function stepTexts(steps: readonly Step[]): string[] {
+function stepTexts(steps: readonly Step[]): Text[] {
   const runs: Step[][] = [];
   for (const step of steps) {
     const last = runs.at(-1);
@@ -94,25 +97,25 @@ function stepTexts(steps: readonly Step[]): string[] {
   return runs.flatMap((run) => {
     if (run.length <= maxMovesShown) return run.map(stepText);
     const moves = stepsOf(run, 'move-slots');
-    const names = (end: 'source' | 'target'): string =>
-      shortList([...new Set(moves.map((move) => nameOfRef(move[end])))]);
+    const names = (end: 'source' | 'target'): Text =>
+      shortList([...Array.from(new Set(moves.map((move) => nameOfRef(move[end]))), mention)]);
     const count = sumOf(moves, ({ slots }) => countSlots(slots));
-    return `move ${counted(count, 'slot')} from ${names('source')} to ${names('target')}`;
+    return say`move ${counted(count, 'slot')} from ${names('source')} to ${names('target')}`;
   });
 }
 
-export function stepText(step: Step): string {
+export function stepText(step: Step): Text {
   switch (step.kind) {
     case 'move-slots':
-      return `move ${counted(countSlots(step.slots), 'slot')} from ${nameOfRef(step.source)} to ${nameOfRef(step.target)}`;
+      return say`move ${counted(countSlots(step.slots), 'slot')} from ${mention(step.source)} to ${mention(step.target)}`;
     case 'join':
-      return `add ${nameOfRef(step.node)} to the cluster`;
+      return say`add ${mention(step.node)} to the cluster`;
     case 'failover':
-      return `promote ${nameOfRef(step.replica)}, replica of ${nameOfRef(step.master)}`;
+      return say`promote ${mention(step.replica)}, replica of ${mention(step.master)}`;
     case 'take-over':
-      return `copy the data of ${nameOfRef(step.master)} to ${nameOfRef(step.node)} and promote it`;
+      return say`copy the data of ${mention(step.master)} to ${mention(step.node)} and promote it`;
     case 'forget':
-      return `remove ${step.name} from the cluster`;
+      return say`remove ${mention(step.name)} from the cluster`;
     default:
       return plainText(shortenLists(describeStep(step), undefined));
   }

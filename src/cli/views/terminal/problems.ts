@@ -14,20 +14,20 @@ import {
 } from '../../../cluster/model/topology.ts';
 import { type OpenSlots, openSlotsIn } from '../../../cluster/slots/open-slots.ts';
 import type { SlotReport } from '../../../cluster/slots/slot-report.ts';
-import type { Text } from '../../../core/advice.ts';
 import { counted } from '../../../core/counted.ts';
 import { type Severity, severities } from '../../../core/severity.ts';
 import { shortList } from '../../../core/short-list.ts';
+import { say, type Text } from '../../../core/text.ts';
 import type { MovingSlots, RunningJob } from '../../../plan/job-reports.ts';
 import { rangesOf, type SlotRange, SlotSet } from '../../../protocol/slots/slot-set.ts';
-import { type Address, formatAddress, sameAddress } from '../../../protocol/text/addresses.ts';
+import { type Address, mention, sameAddress } from '../../../protocol/text/addresses.ts';
 import { adviceOf, byProblem } from '../advice.ts';
 import { notice, paragraph, type Style, shortRanges } from './text.ts';
 
 export interface Problem {
   readonly severity: Severity;
   /** The first line is the headline. */
-  readonly lines: readonly string[];
+  readonly lines: readonly Text[];
   /** Sentences with command lines between backquotes, in the order in which to act. */
   readonly remedies?: readonly Text[];
   readonly findings?: readonly MergedFinding[];
@@ -96,15 +96,15 @@ function problemOf(group: readonly [Finding, ...Finding[]], topology: Topology):
   };
 }
 
-function headlineOf({ kind, message, nodes, slots }: Finding, topology: Topology): string {
+function headlineOf({ kind, message, nodes, slots }: Finding, topology: Topology): Text {
   switch (kind) {
     case 'uncovered-slots':
       return `${slotsInWords(slots)} ${countSlots(slots) === 1 ? 'has' : 'have'} no master.`;
     case 'disagreement':
       return `The nodes disagree about ${slotsInWords(slots)}.`;
     case 'multiple-owners':
-      return `${slotsInWords(slots)} ${countSlots(slots) === 1 ? 'is' : 'are'} claimed by ${shortList(
-        nodes.map((id) => nameOfId(topology, id)),
+      return say`${slotsInWords(slots)} ${countSlots(slots) === 1 ? 'is' : 'are'} claimed by ${shortList(
+        nodes.map((id) => mention(nameOfId(topology, id))),
         ' and ',
       )}.`;
     default:
@@ -133,7 +133,7 @@ function openProblem(
     reports.flatMap(({ slot, masters }) => masters.map(({ id, keys }) => [`${slot} ${id}`, keys] as const)),
   );
   const lines = open.slice(0, maxMovesShown).map(({ sourceId, targetId, slots, ends }) => {
-    const [source, target] = [sourceId, targetId].map((id) => nameOfId(topology, id));
+    const [source, target] = [mention(nameOfId(topology, sourceId)), mention(nameOfId(topology, targetId))];
     const keys = slots.reduce((sum, slot) => sum + (keysIn.get(`${slot} ${sourceId}`) ?? 0), 0);
     const end = ends === 'source' ? source : target;
     const detail =
@@ -141,8 +141,8 @@ function openProblem(
         ? reports.length === 0
           ? ''
           : ` ${counted(keys, 'key')} left to move.`
-        : ` Only ${end} has ${slots.length === 1 ? 'it' : 'them'} open.`;
-    return `The move of ${slotsInWords(rangesOf(slots))} from ${source} to ${target} is not finished.${detail}`;
+        : say` Only ${end} has ${slots.length === 1 ? 'it' : 'them'} open.`;
+    return say`The move of ${slotsInWords(rangesOf(slots))} from ${source} to ${target} is not finished.${detail}`;
   });
   const more = open.slice(maxMovesShown).flatMap(({ slots }) => slots);
   if (more.length > 0) lines.push(`Also open: ${slotsInWords(new SlotSet(more).ranges())}.`);
@@ -153,12 +153,12 @@ function openProblem(
 function movingProblems(moves: readonly MovingSlots[]): Problem[] {
   const jobs = new Map(moves.flatMap(({ job }) => (job === null ? [] : [[job.id, job]])));
   const others = moves.filter(({ job }) => job === null);
-  const ends = others.map(({ source, target }) => `${formatAddress(source)} to ${formatAddress(target)}`);
+  const ends = others.map(({ source, target }) => say`${mention(source)} to ${mention(target)}`);
   return [
     ...[...jobs.values()].map(jobLine),
     ...(others.length === 0
       ? []
-      : [`Moving ${slotsInWords(others.flatMap(({ slots }) => slots))} from ${shortList(ends)}`]),
+      : [say`Moving ${slotsInWords(others.flatMap(({ slots }) => slots))} from ${shortList(ends)}`]),
   ].map((line): Problem => ({ severity: 'note', lines: [line] }));
 }
 

@@ -3,12 +3,13 @@
 import { byteCount } from '../../../core/byte-count.ts';
 import { systemClock } from '../../../core/clock.ts';
 import { counted } from '../../../core/counted.ts';
+import { joinText, say, type Text } from '../../../core/text.ts';
 import type { TribEvent } from '../../../events/events.ts';
 import { JobProgress } from '../../../jobs/job-progress.ts';
 import type { SyncProgress } from '../../../plan/reports.ts';
 import type { MoveSlots } from '../../../plan/steps/move-slots.ts';
 import { nameOfRef } from '../../../plan/steps/step-kind.ts';
-import { formatAddress } from '../../../protocol/text/addresses.ts';
+import { formatAddress, mention } from '../../../protocol/text/addresses.ts';
 import { hasOwnScreens, type Session } from '../../session.ts';
 import type { EventOf } from '../output.ts';
 import { ProgressText, syncText } from '../progress-text.ts';
@@ -36,7 +37,7 @@ export class Progress {
   readonly #successors = new Map<string, string>();
   #advance = { done: '', atMs: 0 };
   /** Why a sync waits. Its next report would replace that line at once. */
-  #stall: string | undefined;
+  #stall: Text | undefined;
 
   constructor(session: Session, nowMs: () => number) {
     this.#session = session;
@@ -44,7 +45,7 @@ export class Progress {
   }
 
   /** Returns the new line, or undefined if the event does not change it. */
-  saw(event: TribEvent): string | undefined {
+  saw(event: TribEvent): Text | undefined {
     if (event.type === 'step-started' && event.step.kind === 'move-slots')
       this.#running.set(event.index, event.step);
     if (event.type === 'step-finished') this.#running.delete(event.index);
@@ -89,9 +90,9 @@ export class Progress {
     }
   }
 
-  #syncing(progress: SyncProgress): string {
+  #syncing(progress: SyncProgress): Text {
     const { written, total } = progress;
-    if (this.#stall !== undefined) return `${syncText(progress).slice(0, 2).join(', ')}: ${this.#stall}`;
+    if (this.#stall !== undefined) return say`${syncText(progress).slice(0, 2).join(', ')}: ${this.#stall}`;
     if (progress.awaitsSnapshot) return "Waiting for the source's snapshot";
     if (total === null || written >= total) return [...syncText(progress), ...this.#paceWords()].join(', ');
     return this.#line(written / total, [`${short(written)}/${short(total)} keys`]);
@@ -103,7 +104,7 @@ export class Progress {
   }
 
   /** The line for a move that stands still. A node that dies or hangs causes no event at first. */
-  get standstill(): string | undefined {
+  get standstill(): Text | undefined {
     const [move] = this.#running.values();
     const { slots, keys } = this.#moves;
     const done = `${slots.done} ${keys.done} ${this.#parts.done} ${[...this.#running.keys()]}`;
@@ -114,10 +115,10 @@ export class Progress {
     const ends = [move.source, move.target].map(
       (end) => this.#successors.get(nameOfRef(end)) ?? nameOfRef(end),
     );
-    return `Waiting for ${ends.join(' to send keys to ')} (${duration(stillMs)})`;
+    return say`Waiting for ${joinText(ends.map(mention), ' to send keys to ')} (${duration(stillMs)})`;
   }
 
-  #moving(): string {
+  #moving(): Text {
     const { standstill } = this;
     if (standstill !== undefined) return standstill;
     const { slots, keys, share, isMeasuredByKeys } = this.#moves;
@@ -176,11 +177,11 @@ export class Progress {
 }
 
 /** Takes the place of the bar during a wait. */
-export function waitingLine(event: EventOf<'waiting' | 'retrying'>): string {
-  if (event.waitsFor !== undefined) return `Waiting for ${event.waitsFor}`;
-  if (event.type === 'waiting') return `Waiting: ${event.example}`;
+export function waitingLine(event: EventOf<'waiting' | 'retrying'>): Text {
+  if (event.waitsFor !== undefined) return say`Waiting for ${event.waitsFor}`;
+  if (event.type === 'waiting') return say`Waiting: ${event.example}`;
   // The reason knows best which node is the cause.
-  return `${event.reason} (trying again)`;
+  return say`${event.reason} (trying again)`;
 }
 
 function hasAdvanced(before: SyncProgress | undefined, { written, deleted, lagMs }: SyncProgress): boolean {

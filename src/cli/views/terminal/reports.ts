@@ -1,12 +1,14 @@
 /** Shows notes, replies and results on a terminal. */
 
-import { advice, say } from '../../../core/advice.ts';
+import { advice } from '../../../core/advice.ts';
+import { say, type Text } from '../../../core/text.ts';
 import type { Finished, TribEvent } from '../../../events/events.ts';
 import type { Plan } from '../../../plan/plan.ts';
-import { formatAddress } from '../../../protocol/text/addresses.ts';
+import { mention } from '../../../protocol/text/addresses.ts';
 import { textWithAccess } from '../../access/advised-access.ts';
 import type { Session } from '../../session.ts';
 import type { Output, Settled } from '../output.ts';
+import { withShortNames } from '../shown-names.ts';
 import { duration, notice } from './text.ts';
 
 export function reportLines(event: TribEvent, session: Session): string[] {
@@ -20,14 +22,9 @@ export function reportLines(event: TribEvent, session: Session): string[] {
   );
 }
 
-export function endingOf(
-  output: Output,
-  event: Finished,
-  plan?: Plan,
-  settled?: Settled,
-): string | undefined {
+export function endingOf(output: Output, event: Finished, plan?: Plan, settled?: Settled): Text | undefined {
   const text = output.terminal?.ending?.(event, plan?.steps ?? [], settled);
-  return text && `${text} ${duration(event.tookMs)}`;
+  return text && say`${text} ${duration(event.tookMs)}`;
 }
 
 /** Shows a single line next to the address, and several lines below it. */
@@ -37,7 +34,7 @@ function replyLines(
 ): string[] {
   const lines = replyText(reply).split('\n');
   const painted = lines.map((line) => (ok ? line : paint('red', line)));
-  const name = paint('bold', names?.inText(formatAddress(node)) ?? formatAddress(node));
+  const name = paint('bold', withShortNames(mention(node), names));
   return lines.length === 1 ? [`${name}  ${painted[0]}`] : [name, ...painted.map((line) => `  ${line}`)];
 }
 

@@ -4,9 +4,11 @@
  */
 
 import ora, { type Ora } from 'ora';
-import { nothingChanged, type Text } from '../../../core/advice.ts';
+import { adviceKey, nothingChanged } from '../../../core/advice.ts';
 import { systemClock } from '../../../core/clock.ts';
 import type { Timer } from '../../../core/real-time.ts';
+import { capital } from '../../../core/sentence.ts';
+import type { Text } from '../../../core/text.ts';
 import type { Finished, TribEvent } from '../../../events/events.ts';
 import type { Plan } from '../../../plan/plan.ts';
 import type { Session } from '../../session.ts';
@@ -14,6 +16,7 @@ import { cut } from '../cut.ts';
 import { marked } from '../marks.ts';
 import { type EventOf, linesFor, listedPlan, type Output, type Settled, type View } from '../output.ts';
 import { costNotes } from '../safety-notes.ts';
+import { withShortNames } from '../shown-names.ts';
 import { printable } from '../style.ts';
 import { groupCheckLines } from './group.ts';
 import { checkLines, remainingLines } from './health.ts';
@@ -22,7 +25,7 @@ import { planLines, showsBeforeAndAfter, stepText } from './plans.ts';
 import type { Checked } from './problems.ts';
 import { Progress, waitingLine } from './progress.ts';
 import { endingOf, reportLines } from './reports.ts';
-import { capital, duration, notice } from './text.ts';
+import { duration, notice } from './text.ts';
 
 /** No event reports the end of a wait, but these show that the operation has gone on. */
 const followsWaits: ReadonlySet<TribEvent['type']> = new Set([
@@ -53,10 +56,10 @@ export class TerminalView implements View {
   readonly #retried = new Set<string>();
   readonly #showsPlan: boolean;
   /** Undefined while the spinner shows something else. */
-  #progressLine: string | undefined;
+  #progressLine: Text | undefined;
   #ticker: Timer | undefined;
   /** The last line of a step or of its progress, which returns after a wait. */
-  #workLine: string | undefined;
+  #workLine: Text | undefined;
   #isWaiting = false;
 
   constructor(session: Session, output: Output, showsPlan: boolean) {
@@ -110,12 +113,12 @@ export class TerminalView implements View {
     }
   }
 
-  #showWork(line: string): void {
+  #showWork(line: Text): void {
     [this.#workLine, this.#isWaiting] = [line, false];
     this.#spin(line);
   }
 
-  #showWait(line: string): void {
+  #showWait(line: Text): void {
     this.#isWaiting = true;
     this.#spin(line);
   }
@@ -125,7 +128,7 @@ export class TerminalView implements View {
     else this.#showWork(this.#workLine);
   }
 
-  #showProgress(line: string): void {
+  #showProgress(line: Text): void {
     this.#showWork(line);
     this.#progressLine = line;
     this.#ticker ??= systemClock.every(1000, () => {
@@ -143,10 +146,10 @@ export class TerminalView implements View {
   }
 
   /** --quiet has no progress line, and must not be silent while a node is down. */
-  #retrying(text: string): void {
+  #retrying(text: Text): void {
     this.#showWait(text);
-    if (!this.#session.isQuiet || this.#retried.has(text)) return;
-    this.#retried.add(text);
+    if (!this.#session.isQuiet || this.#retried.has(adviceKey(text))) return;
+    this.#retried.add(adviceKey(text));
     this.#print(notice('warning', text, this.#session));
   }
 
@@ -214,13 +217,13 @@ export class TerminalView implements View {
     if (wasSpinning) this.#spinner.start();
   }
 
-  #spin(text: string): void {
+  #spin(text: Text): void {
     this.#progressLine = undefined;
     if (this.#session.isQuiet || !maySpin(() => this.pause())) return;
     // Cut the text to one line, or the display would jump.
     const room = this.#session.width - 3;
     // Progress lines already fit, and their colour codes must not be cut.
-    const shown = printable(this.#session.names?.inText(text) ?? text);
+    const shown = printable(withShortNames(text, this.#session.names));
     this.#spinner.text = shown.includes('\u001b') ? shown : cut(shown, room);
     if (!this.#spinner.isSpinning) this.#spinner.start();
   }

@@ -1,16 +1,9 @@
 /** Formats text for a terminal: wrapped paragraphs with unbroken command lines, ranges and durations. */
 
 import prettyMs from 'pretty-ms';
-import {
-  indentOf,
-  isVerbatim,
-  type Line,
-  linesOfText,
-  type Text,
-  textOfLines,
-} from '../../../core/advice.ts';
 import { counted } from '../../../core/counted.ts';
 import { commandLine, plainText } from '../../../core/render.ts';
+import { type Line, linesOfText, type Text, textOfLines, wordsAndCommands } from '../../../core/text.ts';
 import { formatRange, type SlotRange } from '../../../protocol/slots/slot-set.ts';
 import type { Session } from '../../session.ts';
 import { withShortLists } from '../long-lists.ts';
@@ -34,8 +27,9 @@ const words = new RegExp(`${namedCommand}|\\S+`, 'g');
  * it without a space, such as a full stop.
  */
 function wordsOf(line: Line): { word: string; tail?: string }[] {
-  return line.flatMap((piece, at) => {
-    const next = line[at + 1];
+  const pieces = wordsAndCommands(line);
+  return pieces.flatMap((piece, at) => {
+    const next = pieces[at + 1];
     if (typeof piece === 'object')
       return {
         word: commandLine(piece),
@@ -58,7 +52,7 @@ export function paragraph(
   const { sign = '', indent = 0, colour } = options;
   const margin = ' '.repeat(indent + (sign === '' ? 0 : 2));
   const given = linesOfText(session.names?.inText(text) ?? text);
-  if (sign === '' && given.length === 1 && given.every(isVerbatim))
+  if (sign === '' && given.length === 1 && given.every(({ role = 'detail' }) => role !== 'detail'))
     return [margin + plainText(text).trimStart()];
   const width = session.width - margin.length;
   const lines: string[] = [];
@@ -90,11 +84,12 @@ export function paragraphs(
   { sign = '', indent = 0 }: Paragraph,
 ): string[] {
   return lines.map(withoutMark).flatMap((line, at) => {
-    const [own, whole] = [indentOf(linesOfText(line)[0] ?? []), ' '.repeat(indent) + plainText(line)];
+    const [role, whole] = [linesOfText(line)[0]?.role, ' '.repeat(indent) + plainText(line)];
     // Lists and tables keep their spaces.
-    if (own > 0 && whole.length <= session.width) return whole;
+    if (role !== undefined && whole.length <= session.width) return whole;
+    const own = role === undefined || role === 'detail' ? 2 : 4;
     const isSigned = at === 0 && sign !== '';
-    return paragraph(line, session, isSigned ? { sign, indent } : { indent: indent + Math.max(2, own) });
+    return paragraph(line, session, isSigned ? { sign, indent } : { indent: indent + own });
   });
 }
 
@@ -106,9 +101,14 @@ export function eachLine(text: Text): Text[] {
 
 /** These marks are for scripts; on a terminal the colour replaces them. */
 function withoutMark(line: Text): Text {
-  const [[first = '', ...rest] = []] = linesOfText(line);
-  return typeof first === 'string'
-    ? textOfLines([[first.replace(/^(?:\*\*\* |\[ERR\] )/, ''), ...rest]])
+  const [
+    {
+      pieces: [first, ...rest],
+      role,
+    } = { pieces: [] },
+  ] = linesOfText(line);
+  return typeof first === 'string' && role === undefined
+    ? textOfLines([{ pieces: [first.replace(/^(?:\*\*\* |\[ERR\] )/, ''), ...rest] }])
     : line;
 }
 
@@ -126,11 +126,6 @@ export function shortRanges(ranges: readonly SlotRange[], most = 5): string {
   const shown = ranges.slice(0, most).map(formatRange).join(', ');
   const more = ranges.length - most;
   return more > 0 ? `${shown} and ${counted(more, 'more range')}` : shown;
-}
-
-/** "Move 3 slots": with the first letter in upper case. */
-export function capital(text: string): string {
-  return text.charAt(0).toUpperCase() + text.slice(1);
 }
 
 /** "0.8 s", "2 min 5 s", "3 h 20 min". With `showsMs`, less than a second is "12 ms". */

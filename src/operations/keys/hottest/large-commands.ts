@@ -3,9 +3,11 @@
 import type { NodeClient } from '../../../client/node-client.ts';
 import { type ClusterNode, nameOfNode } from '../../../cluster/model/topology.ts';
 import type { Context } from '../../../context/context.ts';
-import { advice, say } from '../../../core/advice.ts';
+import { advice } from '../../../core/advice.ts';
 import { poll } from '../../../core/poll.ts';
+import { say } from '../../../core/text.ts';
 import { note, warning } from '../../../events/events.ts';
+import { mention } from '../../../protocol/text/addresses.ts';
 import { isLoggedArgument, type LoggedCommand, parseCommandLog } from '../../../protocol/text/command-log.ts';
 import { lacksPermission } from '../../../protocol/text/server-replies.ts';
 import { type KeyPositions, keysOfCommand } from '../../../survey/command-keys.ts';
@@ -70,7 +72,7 @@ export async function watchLargeCommands(
       }));
     });
     for (const { node, reason } of [...begun.unavailable, ...unavailable])
-      emit(warning(`The keys of ${node} are not ranked by bytes. ${reason}`));
+      emit(warning(say`The keys of ${mention(node)} are not ranked by bytes. ${reason}`));
     return answers.flat();
   };
 }

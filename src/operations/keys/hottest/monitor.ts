@@ -7,8 +7,9 @@ import { encodeCommands, ReplyError, refusal } from '../../../client/command.ts'
 import type { NodeClient } from '../../../client/node-client.ts';
 import type { Context } from '../../../context/context.ts';
 import { TribError } from '../../../core/errors.ts';
+import { say } from '../../../core/text.ts';
 import { splitArgs } from '../../../protocol/resp/split-args.ts';
-import { formatAddress } from '../../../protocol/text/addresses.ts';
+import { mention } from '../../../protocol/text/addresses.ts';
 import { isScript, type KeyPositions, keysOfCommand } from '../../../survey/command-keys.ts';
 import type { Heated } from './hotkeys.ts';
 
@@ -121,7 +122,7 @@ export async function sampleCommands(
   });
   if (counts.error !== undefined) throw refusal(master.address, ['MONITOR'], new ReplyError(counts.error));
   if (isLost)
-    throw new TribError('connect', `${formatAddress(master.address)} has closed the connection of MONITOR.`);
+    throw new TribError('connect', say`${mention(master.address)} has closed the connection of MONITOR.`);
   const hasFallenBehind = behindMs > maxBehindMs;
   const sampledMs = clock.monotonicMs() - startMs - (hasFallenBehind ? behindMs : 0);
   return { keys: counts.keysOver(sampledMs), hasFallenBehind };

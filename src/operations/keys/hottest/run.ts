@@ -4,15 +4,16 @@ import type { NodeClient } from '../../../client/node-client.ts';
 import { type ClusterNode, nameOfNode, slotHolders } from '../../../cluster/model/topology.ts';
 import type { Context } from '../../../context/context.ts';
 import type { SeededOptions } from '../../../context/options.ts';
-import { say, withFlag } from '../../../core/advice.ts';
+import { withFlag } from '../../../core/advice.ts';
 import { formatDuration } from '../../../core/duration.ts';
 import { Interrupted, TribError } from '../../../core/errors.ts';
 import { rendered } from '../../../core/render.ts';
+import { say } from '../../../core/text.ts';
 import type { TribEvent } from '../../../events/events.ts';
 import { leftOut, note, warning } from '../../../events/events.ts';
 import type { HeatMethod, HeavyKey, HotKey, KeyReport } from '../../../plan/key-reports.ts';
 import { keySlot } from '../../../protocol/slots/key-slot.ts';
-import { formatAddress } from '../../../protocol/text/addresses.ts';
+import { formatAddress, mention } from '../../../protocol/text/addresses.ts';
 import { isCutArgument } from '../../../protocol/text/command-log.ts';
 import { hasTrait } from '../../../protocol/text/releases.ts';
 import { versionFrom } from '../../../protocol/text/server-replies.ts';
@@ -138,7 +139,7 @@ const measures: Record<
     return atOnce(masters, context, async (client) => {
       const { keys, hasFallenBehind } = await sampleCommands(client, positions, measureMs, context);
       if (hasFallenBehind)
-        emit(warning(`trib fell behind ${formatAddress(client.address)}, and has ended that sample early.`));
+        emit(warning(say`trib fell behind ${mention(client.address)}, and has ended that sample early.`));
       return hottestOf(keys, hottest);
     });
   },
