@@ -405,7 +405,7 @@ export class Runner {
     if ('file' in kept) record.keptFile = kept.file;
   }
 
-  async #confirm(question: string): Promise<boolean> {
+  async #confirm(question: Text): Promise<boolean> {
     this.#view.pause();
     const askedMs = systemClock.monotonicMs();
     const answer = await new Asker(this.#session).confirm(question, this.#setup.questionOnPipe);

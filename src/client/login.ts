@@ -61,7 +61,7 @@ export async function authenticate(
     throw new TribError('auth', say`${mention(node)} has no users: it is older than Redis 6.0.`, {
       node,
       hint: forEitherSide(
-        ({ flag }) => `Leave out ${flag('user')}: before Redis 6.0, the password is enough.`,
+        ({ flag }) => say`Leave out ${flag('user')}: before Redis 6.0, the password is enough.`,
       ),
     });
   }
@@ -75,7 +75,7 @@ export async function authenticate(
         node,
         hint: forEitherSide(
           ({ flag }) =>
-            `Check ${flag('user')}. A member that has lost its users gets them with trib acl sync, and a new node with --copy-setup.`,
+            say`Check ${flag('user')}. A member that has lost its users gets them with trib acl sync, and a new node with --copy-setup.`,
         ),
       },
     );
@@ -97,8 +97,9 @@ export async function authenticate(
     reason: 'wrong-password',
     node,
     hint: forEitherSide(({ flag, password: variable }) => {
-      const given = credentials.renew === undefined ? `${flag('pass')} or ${variable}` : flag('pass-command');
-      return `Check ${given}, and ${flag('user')}.${ofChange}`;
+      const given =
+        credentials.renew === undefined ? say`${flag('pass')} or ${variable}` : flag('pass-command');
+      return say`Check ${given}, and ${flag('user')}.${ofChange}`;
     }),
   });
 }

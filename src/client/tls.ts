@@ -136,7 +136,7 @@ const certificateFaults: readonly (readonly [code: RegExp, fault: string, hint: 
     'is self-signed, and not trusted here',
     forEitherSide(
       ({ flag }) =>
-        `If you trust it, give it with ${flag('cacert')}, or accept any certificate with ${flag('insecure')}.`,
+        say`If you trust it, give it with ${flag('cacert')}, or accept any certificate with ${flag('insecure')}.`,
     ),
   ],
   [
@@ -144,7 +144,7 @@ const certificateFaults: readonly (readonly [code: RegExp, fault: string, hint: 
     'is not signed by an authority that is trusted here',
     forEitherSide(
       ({ flag, isSource }) =>
-        `Give the certificate of the authority with ${flag('cacert')}${isSource ? '' : ' or --cacertdir'}.`,
+        say`Give the certificate of the authority with ${flag('cacert')}${isSource ? '' : ' or --cacertdir'}.`,
     ),
   ],
 ];
@@ -162,7 +162,10 @@ export class CertificateExpired extends TribError {
       reason: 'tls-failed',
       node,
       hint: forEitherSide(({ flag }) =>
-        orWithFlag(`Renew it, or accept any certificate with ${flag('insecure')}.`, flag('insecure')),
+        orWithFlag(
+          say`Renew it, or accept any certificate with ${flag('insecure')}.`,
+          flag('insecure').words,
+        ),
       ),
     });
     this.validity = validity;
@@ -193,12 +196,14 @@ export function tlsFailure(
   if (/CERTIFICATE_REQUIRED|ALERT_HANDSHAKE_FAILURE/.test(code))
     return tlsError(
       say`${mention(name)} rejected the TLS handshake: it asks for a certificate, or for another cipher.`,
-      forEitherSide(({ flag }) => `Give a certificate and its key with ${flag('cert')} and ${flag('key')}.`),
+      forEitherSide(
+        ({ flag }) => say`Give a certificate and its key with ${flag('cert')} and ${flag('key')}.`,
+      ),
     );
   if (ownCertificateRejected.test(code))
     return tlsError(
       say`${mention(name)} does not accept our certificate.`,
-      forEitherSide(({ flag }) => `Check the issuer and the validity of ${flag('cert')}.`),
+      forEitherSide(({ flag }) => say`Check the issuer and the validity of ${flag('cert')}.`),
     );
   if (/^ERR_SSL_|^(CERT|UNABLE|INVALID|HOSTNAME)_/.test(code))
     return tlsError(say`TLS with ${mention(name)} failed: ${reasonOf(error)}.`);
@@ -212,11 +217,11 @@ export function isTlsFailure({ reason }: TribError): boolean {
 
 /** Suggests TLS as the cause if a port closes a plain connection without a reply. */
 export const tlsGuess: Remedy = forEitherSide(
-  ({ flag }) => `If the port is one for TLS, give ${flag('tls')}.`,
+  ({ flag }) => say`If the port is one for TLS, give ${flag('tls')}.`,
 );
 
 export const plainPortHint: Remedy = forEitherSide(
-  ({ flag }) => `Is the port one for TLS? Without ${flag('tls')}, trib connects in plain text.`,
+  ({ flag }) => say`Is the port one for TLS? Without ${flag('tls')}, trib connects in plain text.`,
 );
 
 /** Returns OpenSSL's reason, without the location in its source code. */

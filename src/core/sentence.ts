@@ -32,6 +32,11 @@ export function capital(text: Text): Text {
   return changeAt(0, text, (words) => words.charAt(0).toUpperCase() + words.slice(1));
 }
 
+/** Words a question for a pipe, which has no prompt that shows the answers. */
+export function withYesOrNo(question: Text): Text {
+  return changeAt(-1, question, (words) => words.replace(/\?$/, ' (yes/no)? '));
+}
+
 export function firstLine(text: string): string {
   return text.split('\n', 1)[0] ?? '';
 }

@@ -373,7 +373,7 @@ export function deletedKeysWarning(
 
 /** A warning for each node that a report lacks. */
 export function leftOut(unavailable: readonly { node: string; reason: Text }[]): TribEvent[] {
-  return unavailable.map(({ node, reason }) => warning(say`${node} is left out. ${reason}`));
+  return unavailable.map(({ node, reason }) => warning(say`${mention(node)} is left out. ${reason}`));
 }
 
 /** The `of` in the progress of an atomic migration. */

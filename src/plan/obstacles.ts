@@ -11,7 +11,7 @@ import { advice, adviceKey, asState, distinctAdvice, type Hint, hintText } from 
 import { TribError } from '../core/errors.ts';
 import type { Reason } from '../core/reasons.ts';
 import { say, type Text } from '../core/text.ts';
-import { formatRanges, rangesOf, SlotSet } from '../protocol/slots/slot-set.ts';
+import { rangesOf, SlotSet, slotList } from '../protocol/slots/slot-set.ts';
 import { mention } from '../protocol/text/addresses.ts';
 import type { Transfer } from './steps/move-slots.ts';
 
@@ -204,6 +204,6 @@ function openBesides(topology: Topology, node: ClusterNode, transfers: readonly 
   if (besides.length === 0) return [];
   const slots = rangesOf(besides.map(({ slot }) => slot).sort((a, b) => a - b));
   return [
-    say`${besides.length === 1 ? 'Slot' : 'Slots'} ${formatRanges(slots, ',')} ${besides.length === 1 ? 'is' : 'are'} open on ${mention(node)}, for a move that is not part of this plan.`,
+    say`${besides.length === 1 ? 'Slot' : 'Slots'} ${slotList(slots)} ${besides.length === 1 ? 'is' : 'are'} open on ${mention(node)}, for a move that is not part of this plan.`,
   ];
 }

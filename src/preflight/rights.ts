@@ -9,6 +9,7 @@ import { type Plan, skipsSave } from '../plan/plan.ts';
 import type { PreflightResult } from '../plan/reports.ts';
 import { kindOf } from '../plan/steps/kinds.ts';
 import type { Right } from '../plan/steps/step-kind.ts';
+import { mention } from '../protocol/text/addresses.ts';
 import { hasAppendOnlyFile } from '../protocol/text/info.ts';
 import { crashesAtExpiry } from '../protocol/text/server-bugs.ts';
 import { replicatesSetSlot, versionOf } from '../protocol/text/server-replies.ts';
@@ -233,31 +234,31 @@ function objectionTo(denials: readonly [Denial, ...Denial[]], { operation }: Pla
   switch (why) {
     case 'command':
       return refused(
-        `The user may not run ${names} on ${node} (NOPERM).`,
+        say`The user may not run ${names} on ${mention(node)} (NOPERM).`,
         `Add to its ACL rules: ${commands.map((command) => `+${command}`).join(' ')}`,
       );
     case 'key':
       return refused(
-        `The user may not run ${names} on ${node} for all keys of the plan (NOPERM).`,
+        say`The user may not run ${names} on ${mention(node)} for all keys of the plan (NOPERM).`,
         'Add to its ACL rules: ~*',
       );
     case 'pattern':
       return warning(
-        `The user may run ${names} on ${node} only for some keys; any other key stops the operation.`,
+        say`The user may run ${names} on ${mention(node)} only for some keys; any other key stops the operation.`,
       );
     case 'disabled':
       return refused(
-        `${node} has disabled or renamed ${names}, which the plan needs.`,
+        say`${mention(node)} has disabled or renamed ${names}, which the plan needs.`,
         operation === 'import' && commands.includes('migrate')
           ? 'Copy the keys with trib sync --once, which needs no MIGRATE.'
           : 'Remove that rename-command from its configuration.',
       );
     case 'not replayable':
       return refused(
-        `${node} has disabled or renamed ${names}, but would propagate ${names} for the keys that leave it. A server with that configuration cannot load such an append only file, and as a replica can keep the keys.`,
+        say`${mention(node)} has disabled or renamed ${names}, but would propagate ${names} for the keys that leave it. A server with that configuration cannot load such an append only file, and as a replica can keep the keys.`,
         'Remove that rename-command from the server and its replicas. If clients have used a new name, run BGREWRITEAOF before the restart. An ACL rule can deny the command instead.',
       );
     case 'no reply':
-      return unknown(names, `It is unknown whether ${node} allows ${names}: it did not reply.`);
+      return unknown(names, say`It is unknown whether ${mention(node)} allows ${names}: it did not reply.`);
   }
 }

@@ -4,11 +4,13 @@ import { ifFailed } from '../client/command.ts';
 import type { ClientPool } from '../client/pool.ts';
 import { type ClusterNode, nameOfNode, nodeById, type Topology } from '../cluster/model/topology.ts';
 import { shortList } from '../core/short-list.ts';
+import { say } from '../core/text.ts';
 import type { Plan, Step } from '../plan/plan.ts';
 import { stepsOf } from '../plan/steps/kinds.ts';
 import { restartedNode } from '../plan/steps/restart.ts';
 import { keySlot } from '../protocol/slots/key-slot.ts';
 import { SlotSet } from '../protocol/slots/slot-set.ts';
+import { mention } from '../protocol/text/addresses.ts';
 import type { EndedSubscriptions } from './facts.ts';
 import { note, type Rule } from './rule.ts';
 
@@ -76,7 +78,7 @@ export const shardChannelsRule: Rule = {
     const names = ended.map(({ node }) => node).sort();
     return [
       note(
-        `The plan ${verb} subscriptions to shard channels on ${shortList(names)}. A client that does not send SSUBSCRIBE again, such as go-redis or ioredis, gets no more messages and no error.`,
+        say`The plan ${verb} subscriptions to shard channels on ${shortList(names.map(mention))}. A client that does not send SSUBSCRIBE again, such as go-redis or ioredis, gets no more messages and no error.`,
         'Restart such subscribers afterwards.',
       ),
     ];

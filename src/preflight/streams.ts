@@ -7,8 +7,10 @@
 import { type Command, ifFailed, isAbsent } from '../client/command.ts';
 import type { NodeClient } from '../client/node-client.ts';
 import { escapeKey } from '../core/escape.ts';
+import { say, type Text } from '../core/text.ts';
 import { keySlot } from '../protocol/slots/key-slot.ts';
 import { SlotSet } from '../protocol/slots/slot-set.ts';
+import { mention } from '../protocol/text/addresses.ts';
 import { fieldsOf } from '../protocol/text/fields.ts';
 import { cutOf } from '../protocol/text/history.ts';
 import {
@@ -133,12 +135,12 @@ function isCapped(stream: ReadonlyMap<string, string>): boolean {
   );
 }
 
-function describeRisk({ source, kind, example }: FragileStreams): string {
+function describeRisk({ source, kind, example }: FragileStreams): Text {
   const name = example && escapeKey(example);
   if (kind === 'emptied')
-    return `${source} has deleted entries of ${name === undefined ? 'streams' : `the stream ${name}`}, and an atomic migration to this release loses a stream that XDEL and XTRIM have left with an empty node.`;
+    return say`${mention(source)} has deleted entries of ${name === undefined ? 'streams' : `the stream ${name}`}, and an atomic migration to this release loses a stream that XDEL and XTRIM have left with an empty node.`;
   const has = name === undefined ? 'may have consumer groups' : `has the trimmed stream ${name}`;
-  return `${source} ${has}, and an atomic migration drops the pending entries of trimmed or deleted messages.`;
+  return say`${mention(source)} ${has}, and an atomic migration drops the pending entries of trimmed or deleted messages.`;
 }
 
 export const streamsRule: Rule = {
@@ -147,7 +149,7 @@ export const streamsRule: Rule = {
   judge: ({ fragileStreams = [], dialect, options }) =>
     fragileStreams.map((streams) => {
       const risk = describeRisk(streams);
-      if (dialect === undefined) return note(`${risk} The slots move with MIGRATE.`);
+      if (dialect === undefined) return note(say`${risk} The slots move with MIGRATE.`);
       return streams.example === undefined
         ? warning(risk, 'To keep them, use --engine migrate.')
         : refusedUnless(options.allowDataLoss, risk, migrateOr('--allow-data-loss'));

@@ -102,7 +102,7 @@ function masterProblems(group: Group, watched: WatchedMaster): GroupFinding[] {
   }
   if (master.view.role === 'replica') {
     const { master: other } = master.view;
-    const message = say`${own} is a replica of ${other === undefined ? 'another server' : formatAddress(other)}.`;
+    const message = say`${own} is a replica of ${other === undefined ? 'another server' : mention(other)}.`;
     const remedy = say`The Sentinels promote a replica if this lasts: ${wait}.`;
     return [found('wrong-role', 'error', watched, message, [master], remedy)];
   }
@@ -260,7 +260,7 @@ function replicaProblems(group: Group, watched: WatchedMaster, replica: Server):
     const instead =
       view.role === 'master'
         ? 'is a master'
-        : say`follows ${view.master === undefined ? 'another master' : formatAddress(view.master)}`;
+        : say`follows ${view.master === undefined ? 'another master' : mention(view.master)}`;
     // While the master is down, this may be its successor.
     const otherwise =
       master.view === undefined

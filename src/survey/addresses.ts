@@ -118,8 +118,8 @@ export class OnlyBalancer extends TribError {
       {
         hint: forEitherSide(({ flag }) =>
           orWithFlag(
-            `trib needs a connection to each node. Run it inside their network, add ${flag('proxy')}, or forward a port to each node and list them all.`,
-            flag('proxy'),
+            say`trib needs a connection to each node. Run it inside their network, add ${flag('proxy')}, or forward a port to each node and list them all.`,
+            flag('proxy').words,
           ),
         ),
       },

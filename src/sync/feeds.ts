@@ -19,7 +19,7 @@ import { hasWrites } from './target.ts';
 
 interface FeedListener extends WriteListener {
   /** Any key in these slots may differ. `reason` is undefined for the first copy. */
-  onGap(slots: SlotSet, reason: Text | undefined): void;
+  readonly onGap: (slots: SlotSet, reason: Text | undefined) => void;
   /** The source has other processes or streams than these. Throws to stop the sync. */
   readonly onReplaced?: ((states: readonly FeedState[]) => Promise<void>) | undefined;
 }

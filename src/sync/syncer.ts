@@ -14,7 +14,7 @@ import { Interrupted } from '../core/errors.ts';
 import { outcomeIgnored } from '../core/expected-errors.ts';
 import { reasonOf } from '../core/file-errors.ts';
 import { poll } from '../core/poll.ts';
-import type { Text } from '../core/text.ts';
+import { say, type Text } from '../core/text.ts';
 import { note, warning } from '../events/events.ts';
 import type { SyncKeys } from '../plan/steps/sync-keys.ts';
 import { SlotSet } from '../protocol/slots/slot-set.ts';
@@ -376,15 +376,15 @@ export class Syncer {
     this.#onGap(lost, 'A master of the target has changed, and may lack keys');
   }
 
-  #onGap(slots: SlotSet, reason: string | undefined): void {
+  #onGap(slots: SlotSet, reason: Text | undefined): void {
     this.changes.functions = true;
     if (slots.size === 0) return;
     this.usage?.skip();
     this.leftOut?.onGap();
     this.#syncedMs = never;
     recordRescan(this.#recording, slots, slots, never);
-    const message = `${reason}. Copying ${counted(slots.size, 'slot')} again.`;
-    if (reason !== undefined) this.#context.emit(note(message));
+    if (reason !== undefined)
+      this.#context.emit(note(say`${reason}. Copying ${counted(slots.size, 'slot')} again.`));
   }
 
   #save(writes?: readonly WriteCount[]): void {

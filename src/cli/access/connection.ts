@@ -7,6 +7,7 @@ import { LONGEST_TIMER_MS } from '../../core/clock.ts';
 import { TribError } from '../../core/errors.ts';
 import { SOURCE_PASSWORD } from '../../core/password-variables.ts';
 import { quotedInput } from '../../core/secrets.ts';
+import { mentionFlag, say } from '../../core/text.ts';
 import { type Credentials, type Endpoint, formatAddress } from '../../protocol/text/addresses.ts';
 import { type FlagsOf, inGroup, seconds } from '../flags/shared.ts';
 import type { SourceFlags } from '../flags/source.ts';
@@ -235,7 +236,7 @@ async function credentialsOf(
     'usage',
     `${flags[`${prefix}user`] === undefined ? `The user ${quotedInput(user)}` : '--user'} needs a password.`,
     {
-      hint: `Set ${variable}, or use --${prefix}askpass, --${prefix}pass or --${prefix}pass-command.`,
+      hint: say`Set ${variable}, or use ${mentionFlag(`--${prefix}askpass`)}, ${mentionFlag(`--${prefix}pass`)} or --${prefix}pass-command.`,
     },
   );
 }

@@ -5,6 +5,7 @@ import type { InferredFlags } from '@oclif/core/interfaces';
 import { formatDuration, parseDuration } from '../../core/duration.ts';
 import { TribError } from '../../core/errors.ts';
 import { quotedInput } from '../../core/secrets.ts';
+import { mentionFlag, say } from '../../core/text.ts';
 import { defaultMaxLoadPercent, defaultRedirectTimeMs } from '../../plan/plan.ts';
 import { withoutSeparators } from '../usage/habits.ts';
 
@@ -25,7 +26,7 @@ export function parseWholeNumber(
   const plain = Number(withoutSeparators(input));
   throw new TribError(
     'usage',
-    `--${name} takes a whole number from ${min} to ${max}, not ${quotedInput(input)}.`,
+    say`${mentionFlag(`--${name}`)} takes a whole number from ${min} to ${max}, not ${quotedInput(input)}.`,
     {
       hint: plain >= min && plain <= max ? `Write the number without separators: ${plain}` : undefined,
     },
@@ -39,7 +40,7 @@ export const decimalNumber = custom<number, { min: number; max: number }>({
     if (!/^\s*\d*\.?\d+\s*$/.test(input) || value < min || value > max) {
       throw new TribError(
         'usage',
-        `--${name} takes a number from ${min} to ${max}, not ${quotedInput(input)}.`,
+        say`${mentionFlag(`--${name}`)} takes a number from ${min} to ${max}, not ${quotedInput(input)}.`,
       );
     }
     return value;
@@ -54,7 +55,7 @@ export const percent = custom<number>({
     if (value >= 1 && value <= 100) return value;
     throw new TribError(
       'usage',
-      `--${name} takes a whole percentage from 1 to 100, not ${quotedInput(input)}.`,
+      say`${mentionFlag(`--${name}`)} takes a whole percentage from 1 to 100, not ${quotedInput(input)}.`,
     );
   },
 });
@@ -77,12 +78,15 @@ function durationMs(flag: string, input: string, bareUnit: 'ms' | 's', minMs: nu
     const bare = bareUnit === 'ms' ? 'a whole number of milliseconds' : 'a number of seconds';
     throw new TribError(
       'usage',
-      `--${flag} takes ${bare} or a duration such as 500ms, 5s or 2m, not ${quotedInput(input)}.`,
+      say`${mentionFlag(`--${flag}`)} takes ${bare} or a duration such as 500ms, 5s or 2m, not ${quotedInput(input)}.`,
     );
   }
   if (ms >= minMs && ms <= maxMs) return ms;
   const bounds = `from ${formatDuration(minMs)} to ${formatDuration(maxMs)}`;
-  throw new TribError('usage', `--${flag} takes a duration ${bounds}, not ${quotedInput(input)}.`);
+  throw new TribError(
+    'usage',
+    say`${mentionFlag(`--${flag}`)} takes a duration ${bounds}, not ${quotedInput(input)}.`,
+  );
 }
 
 /** Lists the flags under one heading of the help. */

@@ -1,6 +1,7 @@
 /** Prompts for a password: without echo on a terminal, as the next line of a pipe otherwise. */
 
 import { TribError } from '../../core/errors.ts';
+import { mentionFlag, say } from '../../core/text.ts';
 import { requireText } from '../files/text.ts';
 import { nextInputLine } from './input-lines.ts';
 import { inquire } from './inquire.ts';
@@ -18,5 +19,5 @@ export async function askPassword(question: string, flag: string): Promise<strin
       )
     : await nextInputLine();
   if (password !== undefined && password !== '') return requireText(password.replace(/\r$/, ''), flag);
-  throw new TribError('usage', `${flag} got no password from the terminal or a pipe.`);
+  throw new TribError('usage', say`${mentionFlag(flag)} got no password from the terminal or a pipe.`);
 }

@@ -5,7 +5,9 @@
 
 import { nothingChanged } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
-import type { Text } from '../../core/text.ts';
+import { plainText } from '../../core/render.ts';
+import { withYesOrNo } from '../../core/sentence.ts';
+import { mentionFlag, say, type Text } from '../../core/text.ts';
 import type { Session } from '../session.ts';
 import { printable } from '../views/style.ts';
 import { withoutSpinner } from '../views/terminal/open-question.ts';
@@ -32,7 +34,7 @@ export class Asker {
   }
 
   /** True for "yes", and on a terminal also for "y". */
-  async confirm(question: string, onPipe = question.replace(/\?$/, ' (yes/no)? ')): Promise<boolean> {
+  async confirm(question: Text, onPipe = plainText(withYesOrNo(question))): Promise<boolean> {
     if (!this.hasPrompts)
       return (this.#session.canAsk ? /^y(?:es)?$/i : /^yes$/).test(await this.line(onPipe, '--yes'));
     // inquirer would break a long question in the middle of a word.
@@ -41,7 +43,7 @@ export class Asker {
       width: this.#session.width - '?  (y/N) yes'.length,
     });
     if (lines.length > 1) this.#session.print(...lines.slice(0, -1));
-    const message = lines.length > 1 ? (lines.at(-1) ?? '').trim() : question;
+    const message = lines.length > 1 ? (lines.at(-1) ?? '').trim() : plainText(question);
     return inquire<boolean>({ name: 'answer', type: 'confirm', message: printable(message), default: false });
   }
 
@@ -57,7 +59,7 @@ export class Asker {
     if (this.#session.mode === 'human' && !isEchoed) this.#session.write('\n');
     if (line === undefined && this.#session.canAsk) throw new TribError('interrupted', nothingChanged);
     if (line === undefined) {
-      throw new TribError('usage', `Missing ${flag}.`, {
+      throw new TribError('usage', say`Missing ${mentionFlag(flag)}.`, {
         reason: flag === '--yes' ? 'confirmation-needed' : 'invalid-input',
         hint: 'Add the flag, run the command on a terminal, or pipe the answer to it.',
       });

@@ -7,6 +7,7 @@ import { ifFailed } from '../../client/command.ts';
 import { withPool } from '../../context/open-pool.ts';
 import { filterAsync } from '../../core/collections.ts';
 import { TribError } from '../../core/errors.ts';
+import { mentionFlag, say } from '../../core/text.ts';
 import { formatAddress, parseEndpoint } from '../../protocol/text/addresses.ts';
 import { nodesNamed } from '../../survey/named-node.ts';
 import { survey } from '../../survey/survey.ts';
@@ -60,7 +61,7 @@ export async function refuseSecondNumbers(followers: readonly Follower[], sessio
   if (stray === undefined) return;
   throw new TribError(
     'usage',
-    `--${stray.flag} takes one argument, and ${stray.word} is no port of the cluster.`,
+    say`${mentionFlag(`--${stray.flag}`)} takes one argument, and ${stray.word} is no port of the cluster.`,
     { hint: insteadOfSecondNumber[stray.flag] },
   );
 }

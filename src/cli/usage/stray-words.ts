@@ -2,7 +2,7 @@
 
 import { TribError } from '../../core/errors.ts';
 import { foreign } from '../../core/secrets.ts';
-import { say } from '../../core/text.ts';
+import { mentionFlag, say } from '../../core/text.ts';
 import {
   type Address,
   mention,
@@ -62,9 +62,13 @@ export function strayNodeError(
   instead = 'Separate the list with commas and no spaces.',
 ): TribError {
   const name = mention(address);
-  return new TribError('usage', say`--${flag} takes one argument, so ${name} is not a part of its list.`, {
-    hint: say`${instead} If ${name} is an address of the cluster, put it before the flags.`,
-  });
+  return new TribError(
+    'usage',
+    say`${mentionFlag(`--${flag}`)} takes one argument, so ${name} is not a part of its list.`,
+    {
+      hint: say`${instead} If ${name} is an address of the cluster, put it before the flags.`,
+    },
+  );
 }
 
 /** Flags for nodes and slots, whose values look like addresses. */
@@ -78,7 +82,7 @@ export function warnOfSecondValues(followers: readonly Follower[], session: Sess
       continue;
     const several = flag === 'range' ? ' To give several, separate them with commas.' : '';
     writeWarning(
-      say`--${flag} takes one argument. The next is taken as an address of the cluster, ${mention(address)}.${several}`,
+      say`${mentionFlag(`--${flag}`)} takes one argument. The next is taken as an address of the cluster, ${mention(address)}.${several}`,
       session,
     );
   }

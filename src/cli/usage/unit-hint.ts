@@ -3,6 +3,7 @@
 import type { Command } from '@oclif/core';
 import { counted } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
+import { mentionFlag, say } from '../../core/text.ts';
 import type { Failure } from '../endings/report-error.ts';
 
 /** From 1 to 999: less than a second. */
@@ -21,7 +22,7 @@ export function withUnitHint(
     const flag = flags[name];
     const isShort = flag?.type === 'option' && flag.helpValue === 'MS' && shortNumber.test(value);
     if (!isShort || !(name === refusedFlag || mayHaveCaused(error, name))) return [];
-    return `--${name} ${value} means ${counted(Number(value), 'millisecond')}. For seconds, write --${name} ${value}s.`;
+    return say`${mentionFlag(`--${name}`)} ${value} means ${counted(Number(value), 'millisecond')}. For seconds, write ${mentionFlag(`--${name}`)} ${value}s.`;
   });
   if (hints.length === 0) return failure;
   const hint = [...hints, ...error.remedies];

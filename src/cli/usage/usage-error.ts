@@ -97,7 +97,7 @@ function reworded(error: unknown, commandId: string, command: Command.Class): un
   const known = flagsOf(command);
   const hint = say`See: ${advice`trib ${commandId.split(' ')} --help`}`;
   if (error instanceof TribError && refusedFlagOf(error) !== undefined) {
-    return new TribError(error.code, withoutFrame(error.message), {
+    return new TribError(error.code, error.text, {
       hint: error.hint ? error.remedies : hint,
       cause: error,
     });

@@ -2,7 +2,7 @@
 
 import { counted } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
-import { joinText, say, type Text } from '../../core/text.ts';
+import { joinText, mentionFlag, say, type Text } from '../../core/text.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import type { NamedCluster } from '../access/seeds.ts';
 
@@ -28,7 +28,8 @@ export function refuseMore(words: readonly string[], usage: string): void {
 /** Throws a TribError ("usage") if one of these flags is given. `subject`: what they work with. */
 export function refuseFlags(names: readonly string[], given: ReadonlySet<string>, subject: string): void {
   const name = names.find((one) => given.has(one));
-  if (name !== undefined) throw new TribError('usage', `--${name} only works with ${subject}.`);
+  if (name !== undefined)
+    throw new TribError('usage', say`${mentionFlag(`--${name}`)} only works with ${subject}.`);
 }
 
 /** With `cluster`, the error says what was taken for it: that argument may have been meant as the missing one. */

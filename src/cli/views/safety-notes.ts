@@ -2,12 +2,14 @@
 
 import { hintText } from '../../core/advice.ts';
 import { byteCount } from '../../core/byte-count.ts';
+import { compareTexts } from '../../core/compare-texts.ts';
 import { counted } from '../../core/counted.ts';
 import { roughly, roughRange } from '../../core/duration.ts';
 import { span } from '../../core/short-list.ts';
-import { say, sentences } from '../../core/text.ts';
+import { say, sentences, type Text } from '../../core/text.ts';
 import { note, type TribEvent, warning } from '../../events/events.ts';
 import type { Cost, DeniedCheck, MemoryEstimate, PreflightResult } from '../../plan/reports.ts';
+import { mention } from '../../protocol/text/addresses.ts';
 import type { Session } from '../session.ts';
 import type { EventOf } from './output.ts';
 
@@ -55,7 +57,10 @@ export function preflightNotes(
   const isLong = isTerminal && limited.length > maxMemoryNotes;
   return [
     ...(line === '' ? [] : [note(line)]),
-    ...(isLong ? memorySummary(limited) : limited.map(memoryText).sort()).map(note),
+    ...(isLong
+      ? memorySummary(limited)
+      : limited.toSorted((a, b) => compareTexts(a.node, b.node)).map(memoryText)
+    ).map(note),
     ...denialNotes(results.flatMap(({ denied }) => denied ?? [])),
     ...objectionNotes(
       own.filter(({ outcome, denied }) => outcome !== 'passed' && outcome !== 'refused' && !denied),
@@ -97,17 +102,17 @@ function shareOf({ usedBytes, estimatedBytes, limitBytes }: MemoryEstimate): num
 }
 
 /** The fullest node, and the range of the others. */
-function memorySummary(nodes: readonly MemoryEstimate[]): string[] {
+function memorySummary(nodes: readonly MemoryEstimate[]): Text[] {
   const [fullest, ...others] = nodes.toSorted((a, b) => shareOf(b) - shareOf(a));
   if (fullest === undefined) return [];
   const range = span(others.map(shareOf), (share) => `${Math.round(100 * share)}%`);
   const bound = others.some(({ estimatedBytes }) => estimatedBytes === null) ? 'at least ' : '';
   return [
-    `${memoryText(fullest)} ${counted(others.length, 'more node')} will use ${bound}${range} of their limit.`,
+    say`${memoryText(fullest)} ${counted(others.length, 'more node')} will use ${bound}${range} of their limit.`,
   ];
 }
 
-function memoryText({ node, usedBytes, estimatedBytes, limitBytes }: MemoryEstimate): string {
+function memoryText({ node, usedBytes, estimatedBytes, limitBytes }: MemoryEstimate): Text {
   const after = estimatedBytes === null ? '' : `, about ${byteCount(estimatedBytes)} afterwards`;
-  return `Memory of ${node}: ${byteCount(usedBytes)} now${after}, limit ${byteCount(limitBytes ?? 0)}.`;
+  return say`Memory of ${mention(node)}: ${byteCount(usedBytes)} now${after}, limit ${byteCount(limitBytes ?? 0)}.`;
 }

@@ -2,7 +2,8 @@
 
 import type { SetupComparison } from '../../cluster/settings/setup-diff.ts';
 import { counted } from '../../core/counted.ts';
-import type { Text } from '../../core/text.ts';
+import { say, type Text } from '../../core/text.ts';
+import { mention } from '../../protocol/text/addresses.ts';
 import type { Session } from '../session.ts';
 import { marked } from './marks.ts';
 import type { EventLines, StopTexts } from './output.ts';
@@ -14,7 +15,7 @@ export function verdictLines(
   session: Session,
 ): Text[] {
   const lines = unknown.map(({ node, reason }) =>
-    marked('warning', `The ${noun}s of ${node} are unknown: ${reason}`, session),
+    marked('warning', say`The ${noun}s of ${mention(node)} are unknown: ${reason}`, session),
   );
   const nodes = counted(compared, 'node');
   const differing = counted(differences.length, `${noun} differs`, `${noun}s differ`);

@@ -120,7 +120,7 @@ function ofMaster(verdict: Extract<FailureVerdict, { master: MasterInventory }>,
   const what = isReplaced
     ? 'has been replaced'
     : `has restarted${verdict.is === 'lost' ? ' without data' : ''}`;
-  const files = `The RDB file of ${sources.map(nameOfRef).join(' and ')}, or that of a replica, may have the moved keys until its next save. `;
+  const files = say`The RDB file of ${joinText(sources.map(mention), ' and ')}, or that of a replica, may have the moved keys until its next save. `;
   return [
     verdict.checked.length === 0
       ? say`trib cannot tell whether keys were lost in ${slots}: ${name} ${what}, and the journal ends before their move.`

@@ -74,7 +74,7 @@ export async function untilIdle({ source, target }: TaskEnds, context: StepConte
   const giveUp = ({ node, task }: { node: string; task: SlotMigration }) =>
     new TribError(
       'timeout',
-      say`${node} is still busy with the atomic migration of slots ${slotList(task.slots)} (${task.state}).`,
+      say`${mention(node)} is still busy with the atomic migration of slots ${slotList(task.slots)} (${task.state}).`,
       {
         hint: isStuck(task)
           ? say`To cancel it, run ${advice`trib fix ${node}`}`

@@ -4,7 +4,9 @@ import { foldIdentifiers, setsToSum } from '../../core/alike.ts';
 import { counted } from '../../core/counted.ts';
 import { roughly } from '../../core/duration.ts';
 import { escapeKey } from '../../core/escape.ts';
+import { joinText, say, sentences, type Text } from '../../core/text.ts';
 import type { SlowCommand, SlowlogReport } from '../../plan/load-reports.ts';
+import { mention } from '../../protocol/text/addresses.ts';
 import { hostOfClient } from '../../protocol/text/client-list.ts';
 import type { LoggedCommand } from '../../protocol/text/command-log.ts';
 import { isLoggedArgument } from '../../protocol/text/command-log.ts';
@@ -127,7 +129,7 @@ function rowOf({
 }
 
 /** A sentence for each way in which the logs miss slow commands. */
-export function gapsIn(logs: readonly Reach[], sinceSeconds: number | undefined): string[] {
+export function gapsIn(logs: readonly Reach[], sinceSeconds: number | undefined): Text[] {
   const off = logs.filter(({ isOff }) => isOff === true);
   const on = logs.filter((log) => !off.includes(log));
   const short = on.filter(
@@ -145,14 +147,14 @@ export function gapsIn(logs: readonly Reach[], sinceSeconds: number | undefined)
     ] as const,
     [young, 'The slow log covers less than --since', 'A server begins a new log when it starts.'] as const,
   ].flatMap(([nodes, what, remedy]) =>
-    nodes.length === 0 ? [] : `${what} on ${named(nodes)}. ${remedy}`.trim(),
+    nodes.length === 0 ? [] : sentences(say`${what} on ${named(nodes)}.`, remedy),
   );
 }
 
-function named(logs: readonly Reach[]): string {
-  const names = logs
-    .slice(0, 3)
-    .map(({ node }) => node)
-    .join(', ');
-  return logs.length > 3 ? `${names} and ${counted(logs.length - 3, 'more node')}` : names;
+function named(logs: readonly Reach[]): Text {
+  const names = joinText(
+    logs.slice(0, 3).map(({ node }) => mention(node)),
+    ', ',
+  );
+  return logs.length > 3 ? say`${names} and ${counted(logs.length - 3, 'more node')}` : names;
 }

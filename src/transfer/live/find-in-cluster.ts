@@ -105,7 +105,7 @@ export async function findInCluster(
     node: error.node,
     hint: forEitherSide(
       ({ flag }) =>
-        `Other nodes are connected to it. Add ${flag('proxy')}, or list a forwarded port for each node.`,
+        say`Other nodes are connected to it. Add ${flag('proxy')}, or list a forwarded port for each node.`,
     ),
   });
 }

@@ -143,8 +143,8 @@ function aboutMasterOf(replica: Address): (error: unknown) => never {
       node: error.node,
       hint: forEitherSide(({ flag }) =>
         orWithFlag(
-          `If the master runs, add ${flag('proxy')}, or list a forwarded port for it too.`,
-          flag('proxy'),
+          say`If the master runs, add ${flag('proxy')}, or list a forwarded port for it too.`,
+          flag('proxy').words,
         ),
       ),
     });

@@ -87,7 +87,7 @@ export async function findHottest(
 export function warningsAbout(unmeasured: Choice['unavailable'], heaviest: readonly HeavyKey[]): TribEvent[] {
   return unmeasured.flatMap((one) =>
     heaviest.some(({ master }) => master === one.node)
-      ? warning(say`The keys of ${one.node} are ranked only by bytes. ${one.reason}`)
+      ? warning(say`The keys of ${mention(one.node)} are ranked only by bytes. ${one.reason}`)
       : leftOut([one]),
   );
 }
