@@ -1,6 +1,14 @@
 /** Defines advice as data: the commands that trib advises, and remedies. Nothing reads them back from a sentence. Pure. */
 
-import { type AdvisedCommand, type Flag, joinText, paragraphsOf, say, type Text } from './text.ts';
+import {
+  type AdvisedCommand,
+  type Flag,
+  joinText,
+  keyOfTexts,
+  paragraphsOf,
+  say,
+  type Text,
+} from './text.ts';
 
 /** One thing to do about a finding, a result of the preflight or an error. */
 export interface Remedy {
@@ -97,7 +105,7 @@ export function hasFlag({ flags }: Pick<AdvisedCommand, 'flags'>, ...names: read
 
 /** Returns a key under which equal advice is equal, for a Set or a Map. */
 export function adviceKey(value: Hint | undefined): string {
-  return JSON.stringify(value ?? '');
+  return keyOfTexts(value ?? '');
 }
 
 export function distinctAdvice<T extends Hint>(values: readonly T[]): T[] {

@@ -174,7 +174,19 @@ export function wordsAndCommands({ pieces }: Line): (string | AdvisedCommand)[] 
   return joined;
 }
 
+/**
+ * Returns a key under which texts that read the same are equal, for a Set or a Map. The value may hold several texts. Mentions
+ * count as their words, because a text that was read from a file can have more of them than a fresh one.
+ */
+export function keyOfTexts(value: Text | object): string {
+  const isText = (field: unknown): field is Text =>
+    typeof field === 'object' && field !== null && ('lines' in field || 'words' in field);
+  return JSON.stringify(value, (_, field: unknown) =>
+    isText(field) ? mapMentions(field, ({ words }) => words) : field,
+  );
+}
+
 /** Returns each text once. Texts with parts are objects, so a Set would not find the equal ones. */
 export function distinctTexts(texts: Iterable<Text>): Text[] {
-  return [...new Map(Array.from(texts, (text) => [JSON.stringify(text), text])).values()];
+  return [...new Map(Array.from(texts, (text) => [keyOfTexts(text), text])).values()];
 }

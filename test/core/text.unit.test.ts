@@ -1,6 +1,6 @@
 /** The parts of a text come from the code that makes it, and never from its words. */
 import { expect, it } from 'vitest';
-import { remediesOf } from '../../src/core/advice.ts';
+import { advice, adviceKey, remediesOf } from '../../src/core/advice.ts';
 import { rendered } from '../../src/core/render.ts';
 import { asClause, capital } from '../../src/core/sentence.ts';
 import { shortList } from '../../src/core/short-list.ts';
@@ -43,4 +43,14 @@ it('counts equal texts once', () => {
     'a:1 is down.',
     'b:1 is down.',
   ]);
+});
+
+it('takes advice that reads the same for equal, whatever it mentions', () => {
+  const command = advice`trib check a:1`;
+  const [fresh, stored] = ['a:1 --no-save', say`${mention('a:1')} --no-save`].map((words) => ({
+    text: say`${words}: ${command}`,
+  }));
+  expect(adviceKey(fresh)).toBe(adviceKey(stored));
+  expect(adviceKey(mention('a:1'))).toBe(adviceKey('a:1'));
+  expect(adviceKey(command)).not.toBe(adviceKey('trib check a:1'));
 });

@@ -161,7 +161,7 @@ function probableEvictions({ flows, facts }: Ended): TribError[] {
     (flow) => !isMove(flow) && !mayEvict(facts, flow.target.id),
   );
   if (suspect.length === 0) return [];
-  const names = joinText([...Array.from(new Set(suspect.map(({ target }) => target.name)), mention)], ', ');
+  const names = joinText(Array.from(new Set(suspect.map(({ target }) => target.name)), mention), ', ');
   return [mayHaveEvicted(names)];
 }
 

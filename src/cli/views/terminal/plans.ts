@@ -98,7 +98,7 @@ function stepTexts(steps: readonly Step[]): Text[] {
     if (run.length <= maxMovesShown) return run.map(stepText);
     const moves = stepsOf(run, 'move-slots');
     const names = (end: 'source' | 'target'): Text =>
-      shortList([...Array.from(new Set(moves.map((move) => nameOfRef(move[end]))), mention)]);
+      shortList(Array.from(new Set(moves.map((move) => nameOfRef(move[end]))), mention));
     const count = sumOf(moves, ({ slots }) => countSlots(slots));
     return say`move ${counted(count, 'slot')} from ${names('source')} to ${names('target')}`;
   });

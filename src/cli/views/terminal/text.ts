@@ -96,7 +96,7 @@ export function paragraphs(
 /** Leaves out empty lines. */
 export function eachLine(text: Text): Text[] {
   const lines = linesOfText(text).map((line) => textOfLines([line]));
-  return lines.filter((line) => typeof line !== 'string' || line.trim() !== '');
+  return lines.filter((line) => plainText(line).trim() !== '');
 }
 
 /** These marks are for scripts; on a terminal the colour replaces them. */
