@@ -1,8 +1,10 @@
 /** ACL roles, unknown ACL lines and types, and protected keys, on bundled nodes behind proxies that add them. */
+
 import { expect, it, onTestFinished } from 'vitest';
 import { fallBackToMigrate } from '../../src/move/atomic/run.ts';
 import { parseInfo } from '../../src/protocol/text/info.ts';
 import { NewerServer } from '../helpers/fakes/newer-server.ts';
+import { plain } from '../helpers/programs/plain.ts';
 import { expectFailure, expectOutput, trib } from '../helpers/programs/run.ts';
 import { startCluster, textAt } from '../helpers/servers/clusters.ts';
 import { until } from '../helpers/servers/servers.ts';
@@ -104,7 +106,7 @@ it('a move that falls back to MIGRATE warns of protected keys', async () => {
     { source } as never,
     context as never,
   );
-  expect(events[1]).toMatchObject({
+  expect(plain(events[1])).toMatchObject({
     severity: 'warning',
     message: expect.stringContaining('protects 2 keys'),
   });

@@ -291,12 +291,12 @@ export function nameOfNode(node: Named): string {
   return node.id === undefined || hasAddress(node) ? formatAddress(node.address) : shortId(node.id);
 }
 
-/** Returns the `silence` of a node as a text. It is empty for a node that answers. */
+/** @internal Returns the `silence` of a node as a text. It is empty for a node that answers. */
 export function whySilent({ silence = '', silenceText }: Pick<ClusterNode, 'silence' | 'silenceText'>): Text {
   return silenceText ?? silence;
 }
 
-/** Returns the fields of a node that does not answer for this reason. */
+/** @internal Returns the fields of a node that does not answer for this reason. */
 export function silentFor(reason: Text): Pick<ClusterNode, 'silence' | 'silenceText'> {
   return { silence: rendered(reason), ...(typeof reason !== 'string' && { silenceText: reason }) };
 }
