@@ -55,12 +55,16 @@ export class AtomicMigrationFailed extends TribError {
   }
 }
 
-/** `said`: message of a server. `known`: facts that override those derived from the message. */
+/**
+ * `said`: the message of a server, or trib's own reason. `known`: facts that override those derived from the message.
+ * `reporter`: the server that has sent the message, if the sentence should name it.
+ */
 export function migrationFailure(
   ends: Ends,
   slots: readonly SlotRange[],
   said: Text,
   known: Partial<Failure> = {},
+  reporter?: Mention,
 ): AtomicMigrationFailed {
   const [source, target] = [mention(ends.source.address), mention(ends.target.address)];
   // A text with parts is trib's own reason, and not the reply of a server.
@@ -73,7 +77,7 @@ export function migrationFailure(
     allowsMigrate: true,
   };
   return new AtomicMigrationFailed(
-    say`${source} did not migrate slots ${slotList(slots)} to ${target}: ${reason}.`,
+    say`${source} did not migrate slots ${slotList(slots)} to ${target}: ${reporter ? say`${reporter} reports: ` : ''}${reason}.`,
     { ...failure, ...judge(reply, memoryOf(ends.targetInfo).evicts, source, target), ...known },
   );
 }
@@ -189,11 +193,11 @@ export function explainFailure(
   before: Mishaps,
   after: Mishaps,
 ): AtomicMigrationFailed {
-  const failure = (said: Text) =>
-    migrationFailure(ends, slots, said, after.busy === before.busy ? {} : { passesWith: 'script' });
+  const failure = (said: string, reporter?: Mention) =>
+    migrationFailure(ends, slots, said, after.busy === before.busy ? {} : { passesWith: 'script' }, reporter);
   if (!hidesCause(message)) return failure(message === '' ? state : message);
   if (other !== undefined && other.message !== '' && !hidesCause(other.message))
-    return failure(say`${mention(ends.target.address)} reports: ${other.message}`);
+    return failure(other.message, mention(ends.target.address));
   if (after.overruns === before.overruns) return failure(message);
   return migrationFailure(ends, slots, 'its output buffer for the target exceeded the limit', {
     advice: 'Increase client-output-buffer-limit for replicas, or move slots when clients write less.',
