@@ -50,13 +50,16 @@ describeOn((['bundled', 'redis-server'] as const).filter(runsSlowTests), (engine
       await expectUndisturbed(traffic);
       expect([done.code, done.stderr]).toEqual([0, '']);
       expect(done.stdout).toContain('>>> Rebalancing across 6 nodes. Total weight = 6.00\n');
-      // A line about a retry, or about giving way to the traffic, may interrupt the signs or precede them.
+      // A line about a retry, the throttle or, after 10 s, the progress may interrupt the signs or precede them.
       const said = done.stdout
-        .replaceAll(/^(?:\*\*\*|\[NOTE\] Throttling) .*\n/gm, '')
+        .replaceAll(/^(?:\*\*\*|\[NOTE\] (?:Throttling|\d+% done:)) .*\n/gm, '')
         .replaceAll(/#\n(?=#)/g, '#');
       const moves = [...said.matchAll(/^Moving (\d+) slots from \S+ to \S+\n(#+)$/gm)];
       expect(moves).toHaveLength(3);
-      expect(moves.map(([, slots, signs]) => signs?.length === Number(slots))).toEqual([true, true, true]);
+      expect(
+        moves.map(([, slots, signs]) => signs?.length === Number(slots)),
+        done.stdout,
+      ).toEqual([true, true, true]);
       expect([...(await slotCountsOf(live))].sort()).toEqual([2730, 2730, 2731, 2731, 2731, 2731]);
       const ranges = await Promise.all(live.ports.map((_, index) => slotsOf(live, index)));
       expect(ranges.map((text) => text.split(' ').length)).toEqual([1, 1, 1, 1, 1, 1]);
