@@ -1,4 +1,4 @@
-/** Shows nodes by their short names on a terminal. Messages name them by address, as pipes, JSON and advised commands need. */
+/** Shows nodes by their short names on a terminal. Pipes, JSON and advised commands get their addresses. */
 
 import { type NamedNode, shortNames } from '../../cluster/model/node-names.ts';
 import { hasAddress, nameOfNode } from '../../cluster/model/topology.ts';

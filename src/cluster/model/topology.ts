@@ -10,13 +10,7 @@ import { joinText, type Text } from '../../core/text.ts';
 import type { Modules } from '../../protocol/modules/loaded.ts';
 import { SLOT_COUNT } from '../../protocol/slots/key-slot.ts';
 import type { SlotRange } from '../../protocol/slots/slot-set.ts';
-import {
-  type Address,
-  byAddress,
-  formatAddress,
-  isLoopback,
-  mention,
-} from '../../protocol/text/addresses.ts';
+import { type Address, byAddress, isLoopback, mention } from '../../protocol/text/addresses.ts';
 import type { InfoFields } from '../../protocol/text/info.ts';
 import type { NodeLine, OpenSlot } from '../../protocol/text/nodes.ts';
 import type { SlotMigration } from '../../protocol/text/slot-migrations.ts';
@@ -286,9 +280,9 @@ export function viewsOf(topology: Topology): NodeView[] {
 
 type Named = Pick<ClusterNode, 'address'> & Partial<Pick<ClusterNode, 'id'>>;
 
-/** Name of a node in messages: its address, or a short ID if the cluster has lost the address. */
+/** Returns the words that `mention` has for a node, for a command, a key or JSON. */
 export function nameOfNode(node: Named): string {
-  return node.id === undefined || hasAddress(node) ? formatAddress(node.address) : shortId(node.id);
+  return mention(node).words;
 }
 
 /** @internal Returns the `silence` of a node as a text. It is empty for a node that answers. */

@@ -1,8 +1,8 @@
 /**
  * Writes and reads the advice that journals and saved plans keep with a loss. Pure.
  *
- * A stored text has only words and commands, and shows the role of a line by its indentation. Every release since 2.0 has
- * written it so. Reading finds the roles and the mentions again; no other code searches a sentence for them.
+ * A stored text has only words and commands, and shows the role of a line by its indentation. That is the format of
+ * 2.0.0. Reading finds the roles and the mentions again; no other code searches a sentence for them.
  */
 
 import * as v from 'valibot';

@@ -28,7 +28,7 @@ export interface Problem {
   readonly severity: Severity;
   /** The first line is the headline. */
   readonly lines: readonly Text[];
-  /** Sentences with command lines between backquotes, in the order in which to act. */
+  /** They are in the order in which to act. */
   readonly remedies?: readonly Text[];
   readonly findings?: readonly MergedFinding[];
 }
