@@ -55,31 +55,44 @@ export class AtomicMigrationFailed extends TribError {
   }
 }
 
-/**
- * `said`: the message of a server, or trib's own reason. `known`: facts that override those derived from the message.
- * `reporter`: the server that has sent the message, if the sentence should name it.
- */
+/** The error for a reason of trib's own. `known`: what differs from a failure that leaves the slots on the source. */
 export function migrationFailure(
   ends: Ends,
   slots: readonly SlotRange[],
-  said: Text,
+  reason: Text,
+  known: Partial<Failure> = {},
+): AtomicMigrationFailed {
+  const [source, target] = [mention(ends.source.address), mention(ends.target.address)];
+  return new AtomicMigrationFailed(
+    say`${source} did not migrate slots ${slotList(slots)} to ${target}: ${reason}.`,
+    {
+      code: 'failed',
+      outcome: say`The slots stay with ${source}, with all their keys.`,
+      advice: '',
+      allowsMigrate: true,
+      ...known,
+    },
+  );
+}
+
+/**
+ * The error for the message of a server, from which it derives the remedy. `known`: facts that override the derived
+ * ones. `reporter`: the server that has sent the message, if the sentence should name it.
+ */
+export function reportedFailure(
+  ends: Ends,
+  slots: readonly SlotRange[],
+  said: string,
   known: Partial<Failure> = {},
   reporter?: Mention,
 ): AtomicMigrationFailed {
   const [source, target] = [mention(ends.source.address), mention(ends.target.address)];
-  // A text with parts is trib's own reason, and not the reply of a server.
-  const reply = typeof said === 'string' ? said : '';
-  const reason = reply.trim().replace(/[:.\s]+$/, '') || said;
-  const failure = {
-    code: isAccessDenied(reply) ? ('auth' as const) : ('failed' as const),
-    outcome: say`The slots stay with ${source}, with all their keys.`,
-    advice: '',
-    allowsMigrate: true,
-  };
-  return new AtomicMigrationFailed(
-    say`${source} did not migrate slots ${slotList(slots)} to ${target}: ${reporter ? say`${reporter} reports: ` : ''}${reason}.`,
-    { ...failure, ...judge(reply, memoryOf(ends.targetInfo).evicts, source, target), ...known },
-  );
+  const message = said.trim().replace(/[:.\s]+$/, '') || said;
+  return migrationFailure(ends, slots, reporter ? say`${reporter} reports: ${message}` : message, {
+    code: isAccessDenied(said) ? 'auth' : 'failed',
+    ...judge(said, memoryOf(ends.targetInfo).evicts, source, target),
+    ...known,
+  });
 }
 
 function judge(said: string, targetEvicts: boolean, source: Mention, target: Mention): Partial<Failure> {
@@ -131,7 +144,7 @@ export function migrationDenied(
   said: string,
 ): AtomicMigrationFailed {
   const known = { advice: 'Grant your user the CLUSTER subcommands for slot migration.' };
-  return migrationFailure(ends, slots, said, isAccessDenied(said) ? known : {});
+  return reportedFailure(ends, slots, said, isAccessDenied(said) ? known : {});
 }
 
 /**
@@ -194,7 +207,7 @@ export function explainFailure(
   after: Mishaps,
 ): AtomicMigrationFailed {
   const failure = (said: string, reporter?: Mention) =>
-    migrationFailure(ends, slots, said, after.busy === before.busy ? {} : { passesWith: 'script' }, reporter);
+    reportedFailure(ends, slots, said, after.busy === before.busy ? {} : { passesWith: 'script' }, reporter);
   if (!hidesCause(message)) return failure(message === '' ? state : message);
   if (other !== undefined && other.message !== '' && !hidesCause(other.message))
     return failure(other.message, mention(ends.target.address));

@@ -43,6 +43,7 @@ import {
   migrationFailure,
   refuseOtherDatabases,
   refuseOtherFormat,
+  reportedFailure,
   stalledHandOver,
 } from './failure.ts';
 import { ImportErrors } from './import-errors.ts';
@@ -389,9 +390,9 @@ export class AtomicMover {
     if (this.#dialect.starter === 'target') await cancelTask(source, ended.id);
     if (ended.progress === 'cancelled') {
       const advice = 'Another client cancelled the migration.';
-      return migrationFailure(this.#ends, ended.slots, said, { advice, allowsMigrate: false });
+      return reportedFailure(this.#ends, ended.slots, said, { advice, allowsMigrate: false });
     }
-    if (this.#dialect.starter === 'target') return migrationFailure(this.#ends, ended.slots, said);
+    if (this.#dialect.starter === 'target') return reportedFailure(this.#ends, ended.slots, said);
     await this.untilTargetIsClean(SlotSet.fromRanges(ended.slots));
     const [reply, mishaps] = await Promise.all([this.#listAt(target), askMishaps(this.#ends)]);
     const other = parseMigrations(this.#dialect.brand, reply).find(({ id }) => id === ended.id);
