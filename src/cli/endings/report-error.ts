@@ -6,7 +6,7 @@
 import { nothingChanged } from '../../core/advice.ts';
 import { messageOf, type RunEnd, TribError, wholeHint } from '../../core/errors.ts';
 import { escapeJsonControls } from '../../core/escape.ts';
-import { plainText, remediesFor, textFor } from '../../core/render.ts';
+import { plainText, remediesFor, rendered, textFor } from '../../core/render.ts';
 import { shortestSecret } from '../../core/secrets.ts';
 import { joinText } from '../../core/text.ts';
 import { seeCluster } from '../../engine/outcome/shortfall.ts';
@@ -48,9 +48,11 @@ export function failureOf(thrown: unknown, secrets: readonly string[], sides?: S
   const isRefusal = error.code === 'unsafe' && error.asCause.unchanged;
   const { fields, state = isRefusal ? { data: nothingChanged, keyNames: [] } : undefined } = details;
   if (isClosedPrompt(thrown)) return { error };
-  // A refusal can repeat what an earlier run has found about the data.
-  const earlier = end?.data === undefined ? error.data?.summary : undefined;
-  return { error, fields, state: state && { ...state, data: earlier ?? state.data } };
+  // A refusal can repeat what an earlier run has found about the data. The run's own summary is taken from its state,
+  // because the error has it only as a string, in which a terminal cannot shorten names and lists.
+  const summary = end?.data === undefined ? error.data?.summary : undefined;
+  const isEarlier = state !== undefined && summary !== undefined && summary !== rendered(state.data);
+  return { error, fields, state: isEarlier ? { ...state, data: summary } : state };
 }
 
 function errorWithAccess(error: TribError, sides: Sides): TribError {

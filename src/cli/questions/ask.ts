@@ -43,7 +43,7 @@ export class Asker {
       width: this.#session.width - '?  (y/N) yes'.length,
     });
     if (lines.length > 1) this.#session.print(...lines.slice(0, -1));
-    const message = lines.length > 1 ? (lines.at(-1) ?? '').trim() : plainText(question);
+    const message = (lines.at(-1) ?? '').trim();
     return inquire<boolean>({ name: 'answer', type: 'confirm', message: printable(message), default: false });
   }
 

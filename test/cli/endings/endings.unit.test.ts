@@ -2,6 +2,7 @@ import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { type Words, wordsOfSuccess } from '../../../src/cli/endings/completed.ts';
 import { arrange, endingText } from '../../../src/cli/endings/ending.ts';
+import { failureOf, withReportDetails } from '../../../src/cli/endings/report-error.ts';
 import { endingLines } from '../../../src/cli/endings/terminal.ts';
 import { linesOfEnding } from '../../../src/cli/endings/write.ts';
 import type { Session } from '../../../src/cli/session.ts';
@@ -9,6 +10,7 @@ import { shortenLists, withShortLists } from '../../../src/cli/views/long-lists.
 import { paintFor, signsFor } from '../../../src/cli/views/style.ts';
 import { Progress } from '../../../src/cli/views/terminal/progress.ts';
 import { advice, asState } from '../../../src/core/advice.ts';
+import { TribError } from '../../../src/core/errors.ts';
 import { keyLines } from '../../../src/core/key-lines.ts';
 import { rendered } from '../../../src/core/render.ts';
 import { joinText, ownLines, say } from '../../../src/core/text.ts';
@@ -140,6 +142,20 @@ describe('an ending', () => {
     await expect(screenOf(wordsOfSuccess(observed, '127.0.0.1:7001'), observed, '')).toMatchFileSnapshot(
       '../../fixtures/screens/80/full-cache.txt',
     );
+  });
+
+  it('can shorten the lists in the summary of its own run, and keeps that of an earlier run', () => {
+    const data = say`Unknown. Deleted keys can be back in ${nameSlots(scattered)}.`;
+    const shownFor = (summary: string): string => {
+      const error = new TribError('failed', 'It failed.').after({
+        changed: true,
+        data: { state: 'unknown', summary },
+      });
+      const failure = failureOf(withReportDetails(error, { state: { data, keyNames: [] } }), []);
+      return rendered(shortenLists(failure.state?.data ?? '', 80));
+    };
+    expect(shownFor(rendered(data))).toBe('Unknown. Deleted keys can be back in slots 0,2,4 and 1997 more.');
+    expect(shownFor('An earlier run has lost keys.')).toBe('An earlier run has lost keys.');
   });
 
   it('repeats a loss that an earlier run has reported', () => {

@@ -3,7 +3,7 @@
 import { countSlots } from '../../../cluster/model/topology.ts';
 import { sumOf } from '../../../core/collections.ts';
 import { counted } from '../../../core/counted.ts';
-import { plainText } from '../../../core/render.ts';
+import { type Reader, withFlagsOf } from '../../../core/render.ts';
 import { capital } from '../../../core/sentence.ts';
 import { shortList } from '../../../core/short-list.ts';
 import { say, type Text } from '../../../core/text.ts';
@@ -41,6 +41,13 @@ interface Layout {
   readonly changes: readonly Text[];
   readonly table: readonly string[];
   readonly notes?: readonly string[];
+}
+
+/** Gives the flags in the notes and warnings of a plan the names that the reader has to type. */
+export function previewFor(reader: Reader, preview: Preview): Preview {
+  const { notes = [], warnings = [] } = preview;
+  const adapted = (text: Text): Text => withFlagsOf(reader, text);
+  return { ...preview, notes: notes.map(adapted), warnings: warnings.map(adapted) };
 }
 
 export function planLines(planned: Planned, preview: Preview, session: Session): string[] {
@@ -117,6 +124,6 @@ export function stepText(step: Step): Text {
     case 'forget':
       return say`remove ${mention(step.name)} from the cluster`;
     default:
-      return plainText(shortenLists(describeStep(step), undefined));
+      return shortenLists(describeStep(step), undefined);
   }
 }

@@ -11,6 +11,7 @@ import { capital } from '../../../core/sentence.ts';
 import type { Text } from '../../../core/text.ts';
 import type { Finished, TribEvent } from '../../../events/events.ts';
 import type { Plan } from '../../../plan/plan.ts';
+import { readerOf } from '../../access/advised-access.ts';
 import type { Session } from '../../session.ts';
 import { cut } from '../cut.ts';
 import { marked } from '../marks.ts';
@@ -21,7 +22,7 @@ import { printable } from '../style.ts';
 import { groupCheckLines } from './group.ts';
 import { checkLines, remainingLines } from './health.ts';
 import { maySpin } from './open-question.ts';
-import { planLines, showsBeforeAndAfter, stepText } from './plans.ts';
+import { planLines, previewFor, showsBeforeAndAfter, stepText } from './plans.ts';
 import type { Checked } from './problems.ts';
 import { Progress, waitingLine } from './progress.ts';
 import { endingOf, reportLines } from './reports.ts';
@@ -166,8 +167,9 @@ export class TerminalView implements View {
     const isFirst = this.#plan === undefined;
     // Its last plan can have no steps, which must not hide the work of the earlier ones.
     if (isFirst || plan.steps.length > 0) this.#plan = plan;
-    const preview = this.#output.terminal?.preview?.(plan, topology);
-    if (preview === undefined || (!isFirst && this.#output.findings !== 'repaired')) return false;
+    const given = this.#output.terminal?.preview?.(plan, topology);
+    if (given === undefined || (!isFirst && this.#output.findings !== 'repaired')) return false;
+    const preview = previewFor(readerOf(this.#session.sides), given);
     // The heading of a plan without steps is the result.
     const isShown = this.#showsPlan || plan.steps.length === 0;
     if (isShown && isFirst && this.#output.findings === 'repaired')
