@@ -1,7 +1,7 @@
 /** Words the ending of a run that has come to its end without an error, but not as a plain success. Pure. */
 
 import { advice, type Hint } from '../../core/advice.ts';
-import { distinctTexts, joinText, say, type Text } from '../../core/text.ts';
+import { distinctTexts, joinText, say, type Text, withDetails } from '../../core/text.ts';
 import type { Observed } from '../../engine/outcome/observed.ts';
 import { seeCluster } from '../../engine/outcome/shortfall.ts';
 import { formatRanges, SlotSet } from '../../protocol/slots/slot-set.ts';
@@ -11,13 +11,21 @@ export interface Words {
   readonly hint: Hint;
 }
 
-/** `seeds`: for advised commands. */
-export function wordsOfSuccess({ failovers, account, troubled, doubts }: Observed, seeds: string): Words {
+/** `seeds`: for advised commands. `restores`: the commands for the copies that earlier runs have set aside. */
+export function wordsOfSuccess(
+  { failovers, account, troubled, doubts }: Observed,
+  seeds: string,
+  restores: readonly Text[] = [],
+): Words {
   const message = joinText([...distinctTexts(failovers), account?.doubt ?? []].flat());
   const lost = SlotSet.fromRanges(account?.earlierFailures?.flatMap(({ slots }) => slots) ?? []);
   if (lost.size > 0) {
     const restore = advice`trib restore FILE ${seeds} --range ${formatRanges(lost.ranges(), ',')}`;
-    const hint = say`Nothing, if you have restored the keys or miss none. Otherwise, from a backup or a copy of the source's RDB file: ${restore}`;
+    const otherwise =
+      restores.length === 0
+        ? say`Otherwise, from a backup or a copy of the source's RDB file: ${restore}`
+        : say`${withDetails('Otherwise restore the copies that trib has set aside:', restores)}\nIf keys are still missing, take them from a backup or a copy of the source's RDB file: ${restore}`;
+    const hint = say`Nothing, if you have restored the keys or miss none. ${otherwise}`;
     return {
       message: say`${message}\nThe plan is done, but an earlier run of it has reported a failure.`,
       hint,

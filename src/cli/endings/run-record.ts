@@ -6,6 +6,7 @@ import { isPartial } from '../../cluster/model/merge.ts';
 import type { Topology } from '../../cluster/model/topology.ts';
 import { seedsOf } from '../../cluster/remedies/remedy.ts';
 import { isCausedBy } from '../../core/errors.ts';
+import type { AdvisedCommand } from '../../core/text.ts';
 import { type Circumstances, RunOutcome } from '../../engine/outcome/outcome.ts';
 import type { Finished, TribEvent } from '../../events/events.ts';
 import type { DataFacts } from '../../losses/words/data-state.ts';
@@ -16,6 +17,7 @@ import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import type { Address } from '../../protocol/text/addresses.ts';
 import { NotRestored } from '../../transfer/write/left-keys.ts';
 import { slotsLeft, stepsLeft } from '../runs/left-of-plan.ts';
+import { unfinishedIn } from '../runs/meaning-of-run.ts';
 import type { SavedPlans } from '../runs/saved-plans.ts';
 import type { RunState } from './ending.ts';
 
@@ -42,6 +44,8 @@ export class RunRecord implements Circumstances {
   isRepetition = false;
   /** True if the run has ended with a loss or doubt, and has recorded that in its saved plan. */
   hasSavedLoss = false;
+  /** The commands that restore the copies which earlier runs have set aside. */
+  restores: readonly AdvisedCommand[] = [];
   readonly unsavedTargets: Address[] = [];
   /** True if a temporary setting of the plan could not be restored. */
   leavesSetting = false;
@@ -86,6 +90,13 @@ export class RunRecord implements Circumstances {
       case 'note':
         if (event.unsaved !== undefined) this.unsavedTargets.push(event.unsaved);
         this.leavesSetting ||= event.leavesSetting === true;
+        break;
+      case 'accounted':
+        // The saved plan and its journal are read now, because they are deleted before the ending is written.
+        if (event.earlierFailures !== undefined && this.#cluster !== undefined)
+          this.restores = unfinishedIn(this.#cluster, this.savedPlans).flatMap((run) =>
+            this.savedPlans.restoresFor(run),
+          );
         break;
       case 'finished':
         this.#finished = event;

@@ -24,8 +24,10 @@ import { TribError } from '../../core/errors.ts';
 import { expectSystemError, unlessSystemError } from '../../core/expected-errors.ts';
 import { reasonOf } from '../../core/file-errors.ts';
 import { folderOfTrib } from '../../core/home-folders.ts';
+import { commandsOf } from '../../core/next.ts';
 import { startIdOf, stillRuns } from '../../core/platform/processes.ts';
 import { tryParseJson } from '../../core/schema.ts';
+import type { AdvisedCommand } from '../../core/text.ts';
 import { attemptsIn, lossReportsIn, membersOf } from '../../losses/evidence/records.ts';
 import { isSetAside, JournalFolder, type LeftJournal } from '../../move/journal/folder.ts';
 import { isFinishedElsewhere, isOfPlan } from '../../move/journal/left.ts';
@@ -143,7 +145,24 @@ export class SavedPlans {
    * them only in the journal.
    */
   lossesOf({ plan, failed }: Unfinished): readonly ReportedLoss[] {
-    if (failed?.losses.length) return failed.losses;
+    return failed?.losses.length ? failed.losses : this.#lossesInJournals(plan);
+  }
+
+  /**
+   * Returns the commands that were advised for the copies of absent keys which runs of this plan, or repairs, have set
+   * aside, if the files still exist. Other files in the folder may have the keys of another cluster.
+   */
+  restoresFor({ plan, failed }: Unfinished): AdvisedCommand[] {
+    const losses = [...(failed?.losses ?? []), ...this.#lossesInJournals(plan)];
+    const restores = losses
+      .flatMap(({ parts }) => parts.flatMap(commandsOf))
+      .filter(
+        ({ name, operands: [path = ''] }) => name === 'restore' && isSetAside(path) && existsSync(path),
+      );
+    return [...new Map(restores.map((command) => [command.operands[0], command])).values()];
+  }
+
+  #lossesInJournals(plan: Plan): ReportedLoss[] {
     return this.#journalsOf(nodesInPlan(plan))
       .filter((left) => isOfPlan(left, plan))
       .flatMap(({ records }) =>

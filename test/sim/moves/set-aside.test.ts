@@ -78,6 +78,22 @@ describe('A key whose loss no server proves', () => {
     expect((await scene.run('resume', '--forget')).text).toContain(`Kept ${printedRestore.exec(text)?.[1]}`);
   });
 
+  it('is named by the resume that finishes the move, unlike the file of another cluster', async () => {
+    const scene = await start({ count: 3, columns: 80 });
+    const stopped = await scene.move([], 3, async (trib) => {
+      await crashTarget(scene);
+      trib.kill('SIGINT');
+    });
+    expect(filesIn(scene), stopped.text).toContainEqual(expect.stringMatching(/^not-put-back-/));
+    writeFileSync(join(scene.stateDir, 'moves', 'not-put-back-of-another-cluster.rdb'), '');
+    const { code, text } = await scene.run('resume', '--yes');
+    expect(code, text).toBe(0);
+    expect(text).toMatch(/\.rdb\s+has\s+copies\s+of\s+absent\s+keys/);
+    expect(text).not.toContain('another-cluster');
+    expect(await restoreAsPrinted(text.slice(text.indexOf('Next:')))).toMatchObject({ code: 0 });
+    expect(await scene.target.call('DBSIZE')).toBe(80);
+  });
+
   it('is on the disk of its master after the printed command', async () => {
     const scene = await start({ count: 3 });
     await restoreAsPrinted((await scene.move([], 5, () => crashTarget(scene))).text);

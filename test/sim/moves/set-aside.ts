@@ -3,7 +3,7 @@ import { startTrib } from '../world/trib.ts';
 import type { Exit } from '../world/world.ts';
 import { world } from './faults.ts';
 
-export const printedRestore = /otherwise restore it: `?trib restore (\S+\.rdb) ([\d.:]+)/;
+export const printedRestore = /(?:otherwise restore it:|aside:)\s+`?trib restore (\S+\.rdb) ([\d.:]+)/;
 
 export function restoreAsPrinted(text: string): Promise<Exit> {
   const [, file, node] = printedRestore.exec(text) ?? [];
