@@ -11,16 +11,17 @@ export interface Words {
   readonly hint: Hint;
 }
 
-/** `seeds`: for advised commands. `restores`: the commands for the copies that earlier runs have set aside. */
+/** `seeds`: for advised commands. `setAsideFiles`: those with the copies that earlier runs have set aside. */
 export function wordsOfSuccess(
   { failovers, account, troubled, doubts }: Observed,
   seeds: string,
-  restores: readonly Text[] = [],
+  setAsideFiles: readonly string[] = [],
 ): Words {
   const message = joinText([...distinctTexts(failovers), account?.doubt ?? []].flat());
   const lost = SlotSet.fromRanges(account?.earlierFailures?.flatMap(({ slots }) => slots) ?? []);
   if (lost.size > 0) {
     const restore = advice`trib restore FILE ${seeds} --range ${formatRanges(lost.ranges(), ',')}`;
+    const restores = setAsideFiles.map((file) => advice`trib restore ${file} ${seeds}`);
     const otherwise =
       restores.length === 0
         ? say`Otherwise, from a backup or a copy of the source's RDB file: ${restore}`

@@ -52,7 +52,7 @@ export function wordsOfEnd({ record }: EndedRun): Words | undefined {
   if (!finished.ok) return wordsOfShortfall(observed, record.seeds());
   const isEventful = observed.isEventful || record.earlierMove(true) === 'checked';
   if (!isEventful || finished.operation === 'sync') return undefined;
-  const words = wordsOfSuccess(observed, record.seeds(), record.restores);
+  const words = wordsOfSuccess(observed, record.seeds(), record.setAsideFiles);
   // A repair finishes only the open slots of a move.
   const hasRest =
     hasTraits(finished.operation) &&

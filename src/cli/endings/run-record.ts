@@ -6,7 +6,6 @@ import { isPartial } from '../../cluster/model/merge.ts';
 import type { Topology } from '../../cluster/model/topology.ts';
 import { seedsOf } from '../../cluster/remedies/remedy.ts';
 import { isCausedBy } from '../../core/errors.ts';
-import type { AdvisedCommand } from '../../core/text.ts';
 import { type Circumstances, RunOutcome } from '../../engine/outcome/outcome.ts';
 import type { Finished, TribEvent } from '../../events/events.ts';
 import type { DataFacts } from '../../losses/words/data-state.ts';
@@ -44,8 +43,8 @@ export class RunRecord implements Circumstances {
   isRepetition = false;
   /** True if the run has ended with a loss or doubt, and has recorded that in its saved plan. */
   hasSavedLoss = false;
-  /** The commands that restore the copies which earlier runs have set aside. */
-  restores: readonly AdvisedCommand[] = [];
+  /** The files with the copies that earlier runs have set aside. */
+  setAsideFiles: readonly string[] = [];
   readonly unsavedTargets: Address[] = [];
   /** True if a temporary setting of the plan could not be restored. */
   leavesSetting = false;
@@ -94,8 +93,8 @@ export class RunRecord implements Circumstances {
       case 'accounted':
         // The saved plan and its journal are read now, because they are deleted before the ending is written.
         if (event.earlierFailures !== undefined && this.#cluster !== undefined)
-          this.restores = unfinishedIn(this.#cluster, this.savedPlans).flatMap((run) =>
-            this.savedPlans.restoresFor(run),
+          this.setAsideFiles = unfinishedIn(this.#cluster, this.savedPlans).flatMap((run) =>
+            this.savedPlans.setAsideFilesOf(run),
           );
         break;
       case 'finished':

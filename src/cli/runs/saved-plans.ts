@@ -27,7 +27,6 @@ import { folderOfTrib } from '../../core/home-folders.ts';
 import { commandsOf } from '../../core/next.ts';
 import { startIdOf, stillRuns } from '../../core/platform/processes.ts';
 import { tryParseJson } from '../../core/schema.ts';
-import type { AdvisedCommand } from '../../core/text.ts';
 import { attemptsIn, lossReportsIn, membersOf } from '../../losses/evidence/records.ts';
 import { isSetAside, JournalFolder, type LeftJournal } from '../../move/journal/folder.ts';
 import { isFinishedElsewhere, isOfPlan } from '../../move/journal/left.ts';
@@ -149,17 +148,14 @@ export class SavedPlans {
   }
 
   /**
-   * Returns the commands that were advised for the copies of absent keys which runs of this plan, or repairs, have set
-   * aside, if the files still exist. Other files in the folder may have the keys of another cluster.
+   * Returns the files with copies of absent keys that runs of this plan, or repairs, have advised to restore, and that
+   * still exist. Other files in the folder may have the keys of another cluster.
    */
-  restoresFor({ plan, failed }: Unfinished): AdvisedCommand[] {
-    const losses = [...(failed?.losses ?? []), ...this.#lossesInJournals(plan)];
-    const restores = losses
+  setAsideFilesOf({ plan, failed }: Unfinished): string[] {
+    const paths = [...(failed?.losses ?? []), ...this.#lossesInJournals(plan)]
       .flatMap(({ parts }) => parts.flatMap(commandsOf))
-      .filter(
-        ({ name, operands: [path = ''] }) => name === 'restore' && isSetAside(path) && existsSync(path),
-      );
-    return [...new Map(restores.map((command) => [command.operands[0], command])).values()];
+      .flatMap(({ name, operands }) => (name === 'restore' ? operands.slice(0, 1) : []));
+    return [...new Set(paths)].filter((path) => isSetAside(path) && existsSync(path));
   }
 
   #lossesInJournals(plan: Plan): ReportedLoss[] {

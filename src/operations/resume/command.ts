@@ -240,8 +240,8 @@ function warnOfRest(found: readonly EarlierRun[], jobs: readonly RunningJob[], s
 
 /** The run that set these copies aside may have been a repair, so the operator may not have seen its advice. */
 function warnOfSetAside(run: EarlierRun, savedPlans: SavedPlans, session: Session): void {
-  for (const restore of savedPlans.restoresFor(run)) {
-    const text = say`${restore.operands[0] ?? ''} has copies of absent keys. Unless you have restored them, or their master was shut down cleanly: ${restore}`;
+  for (const file of savedPlans.setAsideFilesOf(run)) {
+    const text = say`${file} has copies of absent keys. Unless you have restored them, or their master was shut down cleanly: ${advice`trib restore ${file} ${formatAddress(run.plan.seed)}`}`;
     session.printError(...notice('warning', textWithAccess(text, session.sides), session));
   }
 }
