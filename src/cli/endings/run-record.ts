@@ -67,7 +67,7 @@ export class RunRecord implements Circumstances {
     switch (event.type) {
       case 'planned':
         this.#plan = event.plan;
-        this.#hadJournal ||= this.hasJournal;
+        if (this.hasJournal) this.#noteJournal(event.topology);
         this.#finishedSteps.clear();
         this.#topology = event.topology;
         this.#movedBefore = slotsAtTarget(event.plan, event.topology);
@@ -90,17 +90,17 @@ export class RunRecord implements Circumstances {
         if (event.unsaved !== undefined) this.unsavedTargets.push(event.unsaved);
         this.leavesSetting ||= event.leavesSetting === true;
         break;
-      case 'accounted':
-        // The saved plan and its journal are read now, because they are deleted before the ending is written.
-        if (event.earlierFailures !== undefined && this.#cluster !== undefined)
-          this.setAsideFiles = unfinishedIn(this.#cluster, this.savedPlans).flatMap((run) =>
-            this.savedPlans.setAsideFilesOf(run),
-          );
-        break;
       case 'finished':
         this.#finished = event;
         break;
     }
+  }
+
+  /** Reads what the ending needs of an earlier move, because its journal is deleted before the ending is written. */
+  #noteJournal(topology: Topology): void {
+    const { savedPlans } = this;
+    this.#hadJournal = true;
+    this.setAsideFiles = unfinishedIn(topology, savedPlans).flatMap((run) => savedPlans.setAsideFilesOf(run));
   }
 
   /** The cluster when the plan was made. */

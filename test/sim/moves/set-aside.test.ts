@@ -78,21 +78,29 @@ describe('A key whose loss no server proves', () => {
     expect((await scene.run('resume', '--forget')).text).toContain(`Kept ${printedRestore.exec(text)?.[1]}`);
   });
 
-  it('is named by the resume that finishes the move, unlike the file of another cluster', async () => {
-    const scene = await start({ count: 3, columns: 80 });
-    const stopped = await scene.move([], 3, async (trib) => {
-      await crashTarget(scene);
-      trib.kill('SIGINT');
-    });
-    expect(filesIn(scene), stopped.text).toContainEqual(expect.stringMatching(/^not-put-back-/));
-    writeFileSync(join(scene.stateDir, 'moves', 'not-put-back-of-another-cluster.rdb'), '');
-    const { code, text } = await scene.run('resume', '--yes');
-    expect(code, text).toBe(0);
-    expect(text).toMatch(/\.rdb\s+has\s+copies\s+of\s+absent\s+keys/);
-    expect(text).not.toContain('another-cluster');
-    expect(await restoreAsPrinted(text.slice(text.indexOf('Next:')))).toMatchObject({ code: 0 });
-    expect(await scene.target.call('DBSIZE')).toBe(80);
-  });
+  it.each([
+    ['the move', 'SIGINT'],
+    ['a repair', 'SIGKILL'],
+  ] as const)(
+    'is named by resume if %s has set it aside, unlike the file of another cluster',
+    async (_, signal) => {
+      const scene = await start({ count: 3, columns: 80 });
+      await scene.move([], 3, async (trib) => {
+        if (signal === 'SIGKILL') trib.kill(signal);
+        await crashTarget(scene);
+        if (signal === 'SIGINT') trib.kill(signal);
+      });
+      if (signal === 'SIGKILL') await scene.run('fix', '--yes');
+      expect(filesIn(scene)).toContainEqual(expect.stringMatching(/^not-put-back-/));
+      writeFileSync(join(scene.stateDir, 'moves', 'not-put-back-of-another-cluster.rdb'), '');
+      const { code, text } = await scene.run('resume', '--yes');
+      expect(code, text).toBe(0);
+      expect(text).toMatch(/\.rdb\s+has\s+copies\s+of\s+absent\s+keys/);
+      expect(text).not.toContain('another-cluster');
+      expect(await restoreAsPrinted(text.slice(text.indexOf('Next:')))).toMatchObject({ code: 0 });
+      expect(await scene.target.call('DBSIZE')).toBe(80);
+    },
+  );
 
   it('is on the disk of its master after the printed command', async () => {
     const scene = await start({ count: 3 });
