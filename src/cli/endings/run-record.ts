@@ -15,6 +15,7 @@ import type { Plan, Step } from '../../plan/plan.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import type { Address } from '../../protocol/text/addresses.ts';
 import { NotRestored } from '../../transfer/write/left-keys.ts';
+import { setAsideFilesOf } from '../runs/earlier-losses.ts';
 import { slotsLeft, stepsLeft } from '../runs/left-of-plan.ts';
 import { unfinishedIn } from '../runs/meaning-of-run.ts';
 import type { SavedPlans } from '../runs/saved-plans.ts';
@@ -100,7 +101,9 @@ export class RunRecord implements Circumstances {
   #noteJournal(topology: Topology): void {
     const { savedPlans } = this;
     this.#hadJournal = true;
-    this.setAsideFiles = unfinishedIn(topology, savedPlans).flatMap((run) => savedPlans.setAsideFilesOf(run));
+    this.setAsideFiles = unfinishedIn(topology, savedPlans).flatMap((run) =>
+      setAsideFilesOf(run, savedPlans),
+    );
   }
 
   /** The cluster when the plan was made. */

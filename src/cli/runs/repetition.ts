@@ -17,6 +17,7 @@ import { followFailovers, withSuccessions } from '../../plan/follow-failovers.ts
 import { barredBy } from '../../plan/hold-followers.ts';
 import type { MoveOptions, Plan } from '../../plan/plan.ts';
 import { describeRun, nameOfRun, refusalAfterLoss, refusalBesideStale } from './describe-run.ts';
+import { lossesOf } from './earlier-losses.ts';
 import { type EarlierRun, meaningOf, runsIn } from './meaning-of-run.ts';
 import { SavedPlans, type Words } from './saved-plans.ts';
 
@@ -60,7 +61,7 @@ export async function answerTo(
   const seeds = seedsOf(topology);
   const meaning = meaningOf(run, savedPlans, { keepsFailed: isCumulative });
   const hasRest = meaning.is !== 'finished';
-  const losses = savedPlans.lossesOf(run);
+  const losses = lossesOf(run, savedPlans);
   if (losses.length > 0) return { is: 'refuse', error: refusalAfterLoss(run, losses, seeds, hasRest) };
   if (meaning.neglect !== undefined) return besideEarlierRun(run, topology, { hasRest, isCumulative });
 
@@ -97,7 +98,7 @@ function besideEarlierRun(
 export function refuseFileAfterLoss(file: string, plan: Plan, savedPlans = new SavedPlans()): void {
   const kept = savedPlans.fileOf(file, plan);
   const run = kept === file ? undefined : savedPlans.ended().find((one) => one.file === kept);
-  const losses = run === undefined ? [] : savedPlans.lossesOf(run);
+  const losses = run === undefined ? [] : lossesOf(run, savedPlans);
   if (run !== undefined && losses.length > 0)
     throw refusalAfterLoss(run, losses, seedsOf(plan), run.failed?.isOver !== true);
 }

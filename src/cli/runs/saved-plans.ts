@@ -24,13 +24,12 @@ import { TribError } from '../../core/errors.ts';
 import { expectSystemError, unlessSystemError } from '../../core/expected-errors.ts';
 import { reasonOf } from '../../core/file-errors.ts';
 import { folderOfTrib } from '../../core/home-folders.ts';
-import { commandsOf } from '../../core/next.ts';
 import { startIdOf, stillRuns } from '../../core/platform/processes.ts';
 import { tryParseJson } from '../../core/schema.ts';
-import { attemptsIn, lossReportsIn, membersOf } from '../../losses/evidence/records.ts';
+import { attemptsIn, membersOf } from '../../losses/evidence/records.ts';
 import { isSetAside, JournalFolder, type LeftJournal } from '../../move/journal/folder.ts';
-import { isFinishedElsewhere, isOfPlan } from '../../move/journal/left.ts';
-import { lossOfReport, lossSchema, type ReportedLoss, storedLoss } from '../../move/journal/losses.ts';
+import { isFinishedElsewhere } from '../../move/journal/left.ts';
+import { lossSchema, type ReportedLoss, storedLoss } from '../../move/journal/losses.ts';
 import { leavesJournal } from '../../move/journal/open.ts';
 import { UnsavedFolder } from '../../move/journal/unsaved.ts';
 import { withNewIds } from '../../plan/after-wipe.ts';
@@ -139,46 +138,18 @@ export class SavedPlans {
     return this.ended().find(({ plan }) => isDeepStrictEqual(plan.steps, steps))?.file;
   }
 
-  /**
-   * Returns the losses that were reported for a plan. A repair, or an older release of trib, records
-   * them only in the journal.
-   */
-  lossesOf({ plan, failed }: Unfinished): readonly ReportedLoss[] {
-    return failed?.losses.length ? failed.losses : this.#lossesInJournals(plan);
-  }
-
-  /**
-   * Returns the files with copies of absent keys that runs of this plan, or repairs, have advised to restore, and that
-   * still exist. Other files in the folder may have the keys of another cluster.
-   */
-  setAsideFilesOf({ plan, failed }: Unfinished): string[] {
-    const paths = [...(failed?.losses ?? []), ...this.#lossesInJournals(plan)]
-      .flatMap(({ parts }) => parts.flatMap(commandsOf))
-      .flatMap(({ name, operands }) => (name === 'restore' ? operands.slice(0, 1) : []));
-    return [...new Set(paths)].filter((path) => isSetAside(path) && existsSync(path));
-  }
-
-  #lossesInJournals(plan: Plan): ReportedLoss[] {
-    return this.#journalsOf(nodesInPlan(plan))
-      .filter((left) => isOfPlan(left, plan))
-      .flatMap(({ records }) =>
-        lossReportsIn(records.slice(0, records.findLastIndex(({ type }) => type === 'reported') + 1)),
-      )
-      .map(lossOfReport);
-  }
-
-  #journalsOf(nodes: readonly { readonly id: string }[]): LeftJournal[] {
+  journalsOf(nodes: readonly { readonly id: string }[]): LeftJournal[] {
     return this.dir === undefined ? [] : new JournalFolder(this.dir).leftFor(nodes);
   }
 
   /** True if a move among these nodes has ended before its keys were accounted for. */
   hasJournalOf(nodes: readonly { readonly id: string }[]): boolean {
-    return this.#journalsOf(nodes).length > 0;
+    return this.journalsOf(nodes).length > 0;
   }
 
   /** True if the cluster has journals, and other tools or machines have finished the moves of them all. */
   areFinishedElsewhere(topology: Topology): boolean {
-    const journals = this.#journalsOf(topology.nodes);
+    const journals = this.journalsOf(topology.nodes);
     return journals.length > 0 && journals.every((left) => isFinishedElsewhere(left, topology));
   }
 
@@ -227,14 +198,14 @@ export class SavedPlans {
   }
 
   hasCopiesOf(nodes: readonly { readonly id: string }[]): boolean {
-    return this.#journalsOf(nodes).some(({ records }) =>
+    return this.journalsOf(nodes).some(({ records }) =>
       attemptsIn(records).some(({ engine }) => engine === 'durable'),
     );
   }
 
   forgetJournalOf(nodes: readonly { readonly id: string }[]): void {
     if (this.dir === undefined) return;
-    new JournalFolder(this.dir).forget(this.#journalsOf(nodes));
+    new JournalFolder(this.dir).forget(this.journalsOf(nodes));
     new UnsavedFolder(this.dir).remove(nodes);
   }
 

@@ -25,6 +25,7 @@ import { Asker } from '../../cli/questions/ask.ts';
 import { askForOne } from '../../cli/questions/prompts.ts';
 import { Runner } from '../../cli/runner.ts';
 import { describeRun, nameOfRun, reportOf } from '../../cli/runs/describe-run.ts';
+import { setAsideFilesOf } from '../../cli/runs/earlier-losses.ts';
 import { type EarlierRun, meaningOf } from '../../cli/runs/meaning-of-run.ts';
 import { firstToResume, SavedPlans, type Unfinished } from '../../cli/runs/saved-plans.ts';
 import type { Session } from '../../cli/session.ts';
@@ -240,7 +241,7 @@ function warnOfRest(found: readonly EarlierRun[], jobs: readonly RunningJob[], s
 
 /** The run that set these copies aside may have been a repair, so the operator may not have seen its advice. */
 function warnOfSetAside(run: EarlierRun, savedPlans: SavedPlans, session: Session): void {
-  for (const file of savedPlans.setAsideFilesOf(run)) {
+  for (const file of setAsideFilesOf(run, savedPlans)) {
     const text = say`${file} has copies of absent keys. Unless you have restored them, or their master was shut down cleanly: ${advice`trib restore ${file} ${formatAddress(run.plan.seed)}`}`;
     session.printError(...notice('warning', textWithAccess(text, session.sides), session));
   }

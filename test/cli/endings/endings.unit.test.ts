@@ -149,6 +149,7 @@ describe('an ending', () => {
     const shownFor = (summary: string): string => {
       const error = new TribError('failed', 'It failed.').after({
         changed: true,
+        mayBeRepeated: false,
         data: { state: 'unknown', summary },
       });
       const failure = failureOf(withReportDetails(error, { state: { data, keyNames: [] } }), []);

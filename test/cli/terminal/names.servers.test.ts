@@ -29,7 +29,7 @@ const nameOf = (address: string): string =>
   `pod-${cluster.nodes.findIndex((node) => node.address === address)}`;
 
 it('every step of a plan has the short name of its node', async () => {
-  const [{ address }] = cluster.replicas;
+  const address = cluster.replicas[0]?.address ?? '';
   const screen = await terminal.run(`trib del-node ${seed} ${address} --dry-run`);
   expect(screen).toContain(`remove ${nameOf(address)} from the cluster`);
   expect(screen).toContain(`reset ${nameOf(address)} (CLUSTER RESET)`);
