@@ -25,7 +25,7 @@ export function wordsOfSuccess(
     const otherwise =
       restores.length === 0
         ? say`Otherwise, from a backup or a copy of the source's RDB file: ${restore}`
-        : say`${withDetails('Otherwise restore the copies that trib has set aside:', restores)}\nIf keys are still missing, take them from a backup or a copy of the source's RDB file: ${restore}`;
+        : say`${withDetails('Otherwise, unless their master was shut down cleanly, restore the copies that trib has set aside:', restores)}\nIf keys are still missing, take them from a backup or a copy of the source's RDB file: ${restore}`;
     const hint = say`Nothing, if you have restored the keys or miss none. ${otherwise}`;
     return {
       message: say`${message}\nThe plan is done, but an earlier run of it has reported a failure.`,

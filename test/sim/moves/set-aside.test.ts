@@ -97,6 +97,7 @@ describe('A key whose loss no server proves', () => {
       expect(code, text).toBe(0);
       expect(text).toMatch(/\.rdb\s+has\s+copies\s+of\s+absent\s+keys/);
       expect(text).not.toContain('another-cluster');
+      expect(text).toMatch(/Next:.*unless\s+their\s+master\s+was\s+shut\s+down\s+cleanly/s);
       expect(await restoreAsPrinted(text.slice(text.indexOf('Next:')))).toMatchObject({ code: 0 });
       expect(await scene.target.call('DBSIZE')).toBe(80);
     },
